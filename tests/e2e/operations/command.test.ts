@@ -38,6 +38,12 @@ it("skein --help lists the commands in groups, with all summaries in one column"
 	expect(rows.filter((row) => row.length > 100)).toEqual([]);
 });
 
+it("a command with --help prints its usage and its flags, and does not run", async () => {
+	const { code, stdout, stderr } = await skein(["drain", "--help"]);
+	expect([code, stderr]).toEqual([0, ""]);
+	expect(stdout).toMatch(/^usage: skein drain .*\n {2}--grace /s);
+});
+
 describe("skein run", () => {
 	it.each(["unix", "tcp", "memory"])(
 		"spreads a program over nodes on %s, and runs its top level once",

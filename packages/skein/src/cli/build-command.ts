@@ -1,7 +1,6 @@
 /** `skein build` compiles a project, or packs a program for another machine. Only compiling needs a TypeScript compiler. */
 import { reportIgnored } from "./ignored-arguments.js";
 import { listOf, parseFlags, UsageError } from "./parse-flags.js";
-import { print } from "./terminal.js";
 import { withTypes } from "./with-tool.js";
 
 const PROJECT = { type: "string", help: "tsconfig.json or its directory; default: the one in this directory" } as const;
@@ -33,11 +32,7 @@ const USAGE = `usage: skein build [options]
 
 export async function buildCommand(args: string[]): Promise<number> {
 	const parsed = parseFlags(args, BUILD_FLAGS, USAGE);
-	const { flags, positionals, help } = parsed;
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parsed;
 	const given = (...names: string[]): string[] => names.filter((name) => flags[name] !== undefined);
 	const [form, other = given("project", "explain")[0]] = given("executable", "standalone");
 	if (form === undefined) {
@@ -71,9 +66,6 @@ const CHECK_FLAGS = {
 
 export async function checkCommand(args: string[]): Promise<number> {
 	const parsed = parseFlags(args, CHECK_FLAGS, "usage: skein check [options]");
-	const { flags, help } = parsed;
 	reportIgnored("check", parsed, { extra: parsed.positionals });
-	if (help === undefined) return withTypes(async () => (await import("./project-commands.js")).checkProject(flags));
-	print(help);
-	return 0;
+	return withTypes(async () => (await import("./project-commands.js")).checkProject(parsed.flags));
 }

@@ -5,7 +5,7 @@ import { registerFunction } from "@skein/registry";
 import { parseValue } from "../internal/parse-value.js";
 import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { listOf, parseFlags, UsageError } from "./parse-flags.js";
-import { formatValue, plainText, print, printError, printJson, printValue } from "./terminal.js";
+import { formatValue, plainText, printError, printJson, printValue } from "./terminal.js";
 
 const FLAGS = {
 	...CLUSTER_FLAGS,
@@ -21,11 +21,7 @@ const FLAGS = {
 const USAGE = "usage: skein call <function> [arguments] [options]; each argument is JSON, or else a string";
 
 export async function callCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, FLAGS, USAGE);
 	const [id, ...texts] = positionals;
 	if (id === undefined) throw new UsageError(`missing function id\n${USAGE}`);
 	const entries = listOf(flags.entry);

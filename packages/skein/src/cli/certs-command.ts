@@ -26,11 +26,7 @@ const FLAGS = {
 
 export async function certsCommand(args: string[]): Promise<number> {
 	const parsed = parseFlags(args, FLAGS, USAGE);
-	const { flags, positionals, help } = parsed;
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parsed;
 	const [what, name, ...rest] = positionals;
 	reportIgnored(`certs ${what ?? ""}`, parsed, what === "init" ? { flags: ["out", "days", "force"] } : {});
 	if (what === "init" && name === undefined) await init(flags);

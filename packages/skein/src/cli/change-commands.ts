@@ -36,11 +36,7 @@ export const uncordonCommand = command("uncordon <node>", (words, usage) => {
 function command(form: string, read: Read): (args: string[]) => Promise<number> {
 	const usage = `usage: skein ${form} [options]`;
 	return async (args) => {
-		const { flags, positionals, help } = parseFlags(args, CLUSTER_FLAGS, usage);
-		if (help !== undefined) {
-			print(help);
-			return 0;
-		}
+		const { flags, positionals } = parseFlags(args, CLUSTER_FLAGS, usage);
 		const [name, ...words] = positionals;
 		if (name === undefined) throw new UsageError(`missing node name\n${usage}`);
 		const change = read(words, usage);

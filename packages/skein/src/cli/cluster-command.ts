@@ -77,11 +77,7 @@ const OWN_FLAGS: Readonly<Record<string, readonly string[]>> = {
 
 export async function clusterCommand(args: string[]): Promise<number> {
 	const parsed = parseFlags(args, FLAGS, USAGE);
-	const { flags, positionals, help } = parsed;
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parsed;
 	const [verb = "", ...rest] = positionals;
 	if (verb === "") throw new UsageError(`what?\n${USAGE}`);
 	if (!Object.hasOwn(VERBS, verb)) throw unknownArgument(verb, Object.keys(VERBS), USAGE);

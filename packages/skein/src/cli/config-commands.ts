@@ -12,11 +12,7 @@ const CONFIG_FLAGS = {
 
 /** `skein config` prints what is configured here, and where each value comes from. */
 export async function configCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, CONFIG_FLAGS, CONFIG_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, CONFIG_FLAGS, CONFIG_USAGE);
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${CONFIG_USAGE}`);
 	const settings = await explainConfig({ file: flags.config as string | undefined });
 	if (flags.json === true) printJson(settings, "\t");
@@ -40,11 +36,7 @@ const ACCESS_FLAGS = {
  * `skein access test` says whether the rules of the configuration allow an operation for a peer, and which rule decides.
  */
 export async function accessCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, ACCESS_FLAGS, ACCESS_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, ACCESS_FLAGS, ACCESS_USAGE);
 	const [test, verb, what, ...rest] = positionals;
 	const { identity } = flags;
 	if (test !== "test" || identity === undefined || rest.length > 0) throw new UsageError(ACCESS_USAGE);

@@ -20,7 +20,7 @@ import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { statDescriptor } from "./standard-output.js";
 import { onStopSignal } from "./stop-requested.js";
-import { plainText, print, printError } from "./terminal.js";
+import { plainText, printError } from "./terminal.js";
 
 const COPY_FLAGS = {
 	...JOIN_FLAGS,
@@ -34,11 +34,7 @@ const COPY_USAGE =
 
 export async function copyCommand(args: string[]): Promise<number> {
 	const words = args.map((word) => (word === "-r" || word === "-R" ? "--recursive" : word));
-	const { flags, positionals, help } = parseFlags(words, COPY_FLAGS, COPY_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(words, COPY_FLAGS, COPY_USAGE);
 	const from = positionals.slice(0, -1);
 	const to = positionals.at(-1);
 	if (to === undefined || from.length === 0)

@@ -39,11 +39,7 @@ const SLOW_REQUEST_TIMEOUT_MS = 30_000;
 /** Returns the exit code, which is 1 if the drain has lost data or cannot be confirmed. */
 export async function drainCommand(args: string[]): Promise<number> {
 	const parsed = parseFlags(args, FLAGS, USAGE);
-	const { flags, positionals, help } = parsed;
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parsed;
 	const [name, ...rest] = positionals;
 	if (name === undefined || rest.length > 0) {
 		throw new UsageError(`${name === undefined ? "missing node name" : `unexpected "${rest[0]}"`}\n${USAGE}`);

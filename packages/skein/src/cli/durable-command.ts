@@ -161,11 +161,7 @@ const MANY: readonly string[] = ["retry", "cancel"];
 
 export async function durableCommand(args: string[]): Promise<number> {
 	const parsed = parseFlags(args, FLAGS, USAGE);
-	const { flags, positionals, help } = parsed;
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parsed;
 	const [verb = "", name, ...rest] = positionals;
 	const run = Object.hasOwn(VERBS, verb) ? VERBS[verb] : undefined;
 	const nearest = nearestName(verb, [...Object.keys(VERBS), ...WITHOUT_RUN]);

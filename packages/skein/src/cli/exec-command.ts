@@ -9,7 +9,7 @@ import "@skein/process";
 import type { Placer } from "@skein/runtime";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import { type FlagValues, listOf, pairs, parseFlags, UsageError } from "./parse-flags.js";
-import { print, printError } from "./terminal.js";
+import { printError } from "./terminal.js";
 
 const FLAGS = {
 	gpu: { type: "string", help: "number of GPUs to reserve, or a fraction of one" },
@@ -36,11 +36,7 @@ const EXPLAIN_AFTER_MS = 1_000;
 
 export async function execCommand(args: string[]): Promise<number> {
 	const split = args.indexOf("--");
-	const { flags, positionals, help } = parseFlags(split < 0 ? args : args.slice(0, split), FLAGS, USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(split < 0 ? args : args.slice(0, split), FLAGS, USAGE);
 	const [program, ...rest] = split < 0 ? [] : args.slice(split + 1);
 	if (positionals.length > 0) throw new UsageError(`put the program after --, not before it\n${USAGE}`);
 	if (program === undefined) throw new UsageError(`missing program\n${USAGE}`);

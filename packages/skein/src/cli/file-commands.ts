@@ -20,11 +20,7 @@ const LIST_USAGE = "usage: skein ls skein://node[/directory/path] [options]";
 
 /** `skein ls` lists the files that a node offers, or those in a bucket. */
 export async function listCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, LIST_FLAGS, LIST_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, LIST_FLAGS, LIST_USAGE);
 	const [address, ...rest] = positionals;
 	if (address === undefined || rest.length > 0)
 		throw new UsageError(
@@ -57,11 +53,7 @@ const CAT_USAGE = "usage: skein cat skein://node/directory/path … [options]";
 
 /** `skein cat` prints files of nodes, web servers and stores while they arrive. */
 export async function catCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, CAT_FLAGS, CAT_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, CAT_FLAGS, CAT_USAGE);
 	if (positionals.length === 0) throw new UsageError(`missing file\n${CAT_USAGE}`);
 	exitOnOutputError();
 	await withFiles(flags, positionals, async () => {
@@ -95,11 +87,7 @@ const MANIFEST_USAGE = "usage: skein manifest skein://node/directory[/path] [opt
 
 /** `skein manifest` prints the manifest of a file or directory: the hashes of all blocks, by which readers check what they get. */
 export async function manifestCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, HASHING_FLAGS, MANIFEST_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, HASHING_FLAGS, MANIFEST_USAGE);
 	const address = onlyOne(positionals, "file", MANIFEST_USAGE);
 	const options = typeof flags.key === "string" ? { key: flags.key } : {};
 	const text = await withFiles(flags, [address], () => makeManifest(address, options));
@@ -118,11 +106,7 @@ const SPLIT_USAGE = "usage: skein split file:path [options]";
 
 /** `skein split` writes a file as parts, of which some may be lost. */
 export async function splitCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, SPLIT_FLAGS, SPLIT_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, SPLIT_FLAGS, SPLIT_USAGE);
 	const address = onlyOne(positionals, "file", SPLIT_USAGE);
 	const { parts = "4+2", out = ".", key } = flags as Readonly<Record<string, string | undefined>>;
 	const options = { parts, out, ...(key === undefined ? {} : { key }) };

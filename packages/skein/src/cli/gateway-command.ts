@@ -44,11 +44,7 @@ const FLAGS = {
 const CLEANUP_MS = 1_000;
 
 export async function gatewayCommand(args: string[]): Promise<number> {
-	const { flags, help } = parseFlags(args, FLAGS, "usage: skein gateway --entry ./jobs.ts [options]");
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags } = parseFlags(args, FLAGS, "usage: skein gateway --entry ./jobs.ts [options]");
 	if (flags.mcp === true && flags["answers-to"] === undefined) return respondOnOwnPipe(["gateway", ...args]);
 	const graceMs = parseDuration((flags.grace as string | undefined) ?? "10s", "--grace");
 	outliveOutput();

@@ -36,11 +36,7 @@ void main();
 `;
 
 export function initCommand(args: string[]): Promise<number> {
-	const { positionals, help } = parseFlags(args, {}, USAGE);
-	if (help !== undefined) {
-		print(help);
-		return Promise.resolve(0);
-	}
+	const { positionals } = parseFlags(args, {}, USAGE);
 	const [file = defaultFile(), ...rest] = positionals;
 	if (rest.length > 0) throw new UsageError(`unexpected "${rest[0]}"\n${USAGE}`);
 	if (!/\.[cm]?ts$/.test(file)) throw new UsageError(`the example is TypeScript: "${file}" does not end in .ts`);

@@ -23,11 +23,7 @@ interface ActorRow extends ActorView {
 
 /** `skein actors` lists the actors that run on each node, with the messages that wait for them. */
 export async function actorsCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, ACTORS_FLAGS, ACTORS_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, ACTORS_FLAGS, ACTORS_USAGE);
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${ACTORS_USAGE}`);
 	const isWanted = ({ class: id }: ActorView): boolean =>
 		flags.class === undefined || id === flags.class || id.endsWith(`/${flags.class}`);
@@ -85,11 +81,7 @@ interface Sample {
  * `skein channels` lists the channels that programs and tasks have open, how full they are, and what goes through them.
  */
 export async function channelsCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, CHANNELS_FLAGS, CHANNELS_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, CHANNELS_FLAGS, CHANNELS_USAGE);
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${CHANNELS_USAGE}`);
 	return askCluster(flags, async (response) => {
 		const takeSample = async (): Promise<Sample> => {
@@ -156,11 +148,7 @@ interface ObjectRow extends ObjectView {
 
 /** `skein objects` lists the shared values and kept results of all nodes, how large they are, and who owns them. */
 export async function objectsCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, CLUSTER_FLAGS, OBJECTS_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, CLUSTER_FLAGS, OBJECTS_USAGE);
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${OBJECTS_USAGE}`);
 	return askCluster(flags, async (response) => {
 		const { answers, ...others } = await askAround<readonly ObjectView[]>(response.runtime, "$skein/objects");

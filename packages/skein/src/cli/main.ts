@@ -3,7 +3,7 @@ import { allowStandIns } from "@skein/codec";
 import { isSkeinError, nearestName, SKEIN_VERSION } from "@skein/kernel";
 import { describeError } from "../internal/error-entry.js";
 import "../internal/services.js";
-import { UsageError } from "./parse-flags.js";
+import { HelpRequest, UsageError } from "./parse-flags.js";
 import { completeWrites, confirmWrites, handleOutputErrors } from "./standard-output.js";
 import { formatValue, print, printError } from "./terminal.js";
 
@@ -209,7 +209,13 @@ async function main([name = "--help", ...args]: string[]): Promise<number> {
 	}
 	// Commands and nodes load none of the user's modules in this thread, but forward and show their values.
 	allowStandIns();
-	return command.run(args);
+	try {
+		return await command.run(args);
+	} catch (error) {
+		if (!(error instanceof HelpRequest)) throw error;
+		print(error.message);
+		return 0;
+	}
 }
 
 for (const stream of [process.stdout, process.stderr]) completeWrites(stream);

@@ -33,11 +33,7 @@ const MOUNT_USAGE = "usage: skein mount skein://node/directory [copy ...] /mnt/d
 
 /** `skein mount` shows a directory of a node as a directory of this machine, until the command is asked to stop. */
 export async function mountCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, MOUNT_FLAGS, MOUNT_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, MOUNT_FLAGS, MOUNT_USAGE);
 	const addresses = positionals.slice(0, -1);
 	const directory = positionals.at(-1);
 	if (directory === undefined || addresses.length === 0)
@@ -92,11 +88,7 @@ const WARM_USAGE = "usage: skein warm skein://node/directory[/path] [copy ...] [
 
 /** `skein warm` copies files of a node into the cache that mounts use. */
 export async function warmCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, WARM_FLAGS, WARM_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, WARM_FLAGS, WARM_USAGE);
 	if (positionals.length === 0) throw new UsageError(`missing directory\n${WARM_USAGE}`);
 	const options = {
 		...cacheOptions(flags),

@@ -38,11 +38,7 @@ const FLAGS = {
 const EXIT_RESTART = 75;
 
 export async function nodeCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, FLAGS, "usage: skein node [options]");
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, FLAGS, "usage: skein node [options]");
 	for (const word of positionals) printError(`skein: node ignores "${word}"; name modules with --entry`);
 	const grace = parseDuration((flags.grace as string | undefined) ?? "10s", "--grace");
 	outliveOutput();

@@ -15,11 +15,7 @@ const FLAGS = {
 } as const;
 
 export async function nodesCommand(args: string[]): Promise<number> {
-	const { flags, help } = parseFlags(args, FLAGS, "usage: skein nodes [options]");
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags } = parseFlags(args, FLAGS, "usage: skein nodes [options]");
 	return askCluster(flags, async ({ runtime, nodes, missing, silence }) => {
 		const { lost, notes } = flags.gpus === true ? { lost: [], notes: [] } : await findLost(runtime, nodes);
 		const known = [...nodes.map(describe), ...lost.map(describeLost)];

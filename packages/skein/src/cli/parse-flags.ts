@@ -9,6 +9,9 @@ import { readTexts, type SettingFlag, settingFlags, whole } from "@skein/runtime
 /** A mistake in the command line. It is shown without a stack. */
 export class UsageError extends Error {}
 
+/** Ends a command that was given `--help`. The message is the text to print. */
+export class HelpRequest extends Error {}
+
 export type Flag = Omit<SettingFlag, "multiple"> & Partial<SettingFlag>;
 
 /** The flags of commands that read the configuration, with those that replace settings of it. */
@@ -24,11 +27,9 @@ export interface Parsed {
 	readonly positionals: readonly string[];
 	/** The flags that take one value, and were given different ones. */
 	readonly repeated: readonly string[];
-	/** The text of `--help`, if it was asked for. */
-	readonly help: string | undefined;
 }
 
-/** @throws UsageError */
+/** @throws UsageError, HelpRequest */
 export function parseFlags(args: readonly string[], flags: Readonly<Record<string, Flag>>, usage: string): Parsed {
 	const options: NonNullable<ParseArgsConfig["options"]> = { help: { type: "boolean" } };
 	for (const [name, { type, multiple }] of Object.entries(flags)) options[name] = { type, multiple: multiple ?? false };
@@ -40,18 +41,15 @@ export function parseFlags(args: readonly string[], flags: Readonly<Record<strin
 			strict: true,
 			tokens: true,
 		});
+		if (values.help === true) throw new HelpRequest(helpOf(flags, usage));
 		const repeated = Object.keys(values).filter(
 			(name) =>
 				typeof values[name] === "string" &&
 				tokens.some((token) => token.kind === "option" && token.name === name && token.value !== values[name]),
 		);
-		return {
-			flags: values as FlagValues,
-			positionals,
-			repeated,
-			help: values.help === true ? helpOf(flags, usage) : undefined,
-		};
+		return { flags: values as FlagValues, positionals, repeated };
 	} catch (error) {
+		if (error instanceof HelpRequest) throw error;
 		const unknown = /'(--?[^' ]+)/.exec((error as Error).message)?.[1] ?? "";
 		const known = Object.keys(options).map((name) => `--${name}`);
 		const nearest = known.includes(unknown) ? undefined : nearestName(unknown, known);

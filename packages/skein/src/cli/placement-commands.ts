@@ -28,11 +28,7 @@ const PLACE_USAGE = "usage: skein place --dry-run [options]";
 
 /** `skein place --dry-run` says where a call would be placed now, or why nowhere. It calls nothing. */
 export async function placeCommand(args: string[]): Promise<number> {
-	const { flags, help } = parseFlags(args, PLACE_FLAGS, PLACE_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags } = parseFlags(args, PLACE_FLAGS, PLACE_USAGE);
 	if (flags["dry-run"] !== true) {
 		throw new UsageError(
 			`place only shows where a call would go; pass --dry-run to make that explicit\n${PLACE_USAGE}`,
@@ -78,11 +74,7 @@ const EXPLAIN_USAGE =
 
 /** `skein explain <task>` says why a task of a running program is on its node, or why it waits there or elsewhere. */
 export async function explainCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, CLUSTER_FLAGS, EXPLAIN_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, CLUSTER_FLAGS, EXPLAIN_USAGE);
 	const [task, ...rest] = positionals;
 	if (task === undefined || rest.length > 0) {
 		throw new UsageError(`${task === undefined ? "missing task id" : `unexpected "${rest[0]}"`}\n${EXPLAIN_USAGE}`);

@@ -22,11 +22,7 @@ const USAGE = "usage: skein profile [options]";
 const REPORT_TIMEOUT_MS = 60_000;
 
 export async function profileCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, FLAGS, USAGE);
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${USAGE}`);
 	const seconds = Number(flags.seconds ?? 10);
 	if (!(seconds > 0 && seconds <= MAX_PROFILE_SECONDS))

@@ -11,7 +11,7 @@ import { envFilesOf, loadEnvFiles, type NodeFlags, takeNodeFlags } from "./node-
 import { configFlags, listOf, noFile, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import type { RunLog } from "./run-log.js";
 import { listenForStop, runProgram, type StopSignals } from "./run-program.js";
-import { print, printError } from "./terminal.js";
+import { printError } from "./terminal.js";
 
 const FLAGS = {
 	nodes: { type: "string", help: "number of node processes to start with the program; default 0" },
@@ -52,11 +52,7 @@ interface Run {
 export async function runCommand(args: string[]): Promise<number> {
 	const split = args.indexOf("--");
 	const nodeFlags = takeNodeFlags(split < 0 ? args : args.slice(0, split), Object.keys(FLAGS));
-	const { flags, positionals, help } = parseFlags(nodeFlags.others, FLAGS, USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(nodeFlags.others, FLAGS, USAGE);
 	const [file, ...rest] = positionals;
 	if (file === undefined || rest.length > 0)
 		throw new UsageError(`${file === undefined ? "missing program" : `unexpected "${rest[0]}"`}\n${USAGE}`);

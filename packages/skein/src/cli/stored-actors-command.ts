@@ -96,11 +96,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
 
 export async function storedActorsCommand(args: string[]): Promise<number> {
 	const parsed = parseFlags(args, FLAGS, USAGE);
-	const { flags, positionals, help } = parsed;
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parsed;
 	const [name = "", ...words] = positionals;
 	if (!Object.hasOwn(VERBS, name)) throw unknownArgument(name, Object.keys(VERBS), USAGE);
 	const verb = VERBS[name]!;

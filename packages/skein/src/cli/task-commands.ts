@@ -31,11 +31,7 @@ interface Row extends Omit<TaskView, "status">, Partial<Pick<EndedTask, "ran" | 
 
 /** `skein tasks` lists what the programs of a cluster have called: what runs, what waits, and what finished recently. */
 export async function tasksCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, TASKS_FLAGS, TASKS_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, TASKS_FLAGS, TASKS_USAGE);
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${TASKS_USAGE}`);
 	const filter = readFilter(flags);
 	return askCluster(flags, (response) =>
@@ -124,11 +120,7 @@ const LOGS_USAGE = "usage: skein logs [options]; nodes retain logs if `logs` is 
 
 /** `skein logs` prints what the tasks of a cluster write, from all nodes that retain it. */
 export async function logsCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, LOGS_FLAGS, LOGS_USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, LOGS_FLAGS, LOGS_USAGE);
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${LOGS_USAGE}`);
 	exitOnOutputError();
 	return askCluster(flags, async ({ runtime, nodes, missing, silence }) => {

@@ -30,11 +30,7 @@ interface Sample {
 }
 
 export async function topCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, CLUSTER_FLAGS, USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, CLUSTER_FLAGS, USAGE);
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${USAGE}`);
 	return askCluster(flags, async (response) => {
 		const { runtime } = response;

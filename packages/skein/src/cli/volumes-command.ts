@@ -24,11 +24,7 @@ const FLAGS = {
 const USAGE = "usage: skein volumes docker | csi [options]";
 
 export async function volumesCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+	const { flags, positionals } = parseFlags(args, FLAGS, USAGE);
 	const [kind, ...rest] = positionals;
 	if ((kind !== "docker" && kind !== "csi") || rest.length > 0) throw new UsageError(USAGE);
 	if (!platform.isLinux) throw new UsageError(`volumes are mounts, which need Linux, and this is ${platform.name}`);
