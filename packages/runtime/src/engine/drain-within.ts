@@ -63,6 +63,7 @@ export async function closeEngine(engine: Engine, grace: number, owner: Owner, t
 	// Calls with a key are still admitted, for example from a caller that has the old address of an actor. Their replies say where to go.
 	if (isDrained) {
 		owner.isClosingLinks = true;
+		// `endGraceOn` does not end this wait, because the callers still need the results that the node has.
 		await lastReplies.awaitCallers(start + grace);
 		await waitAtMost(clock, QUIET_MOMENT_MS, engine.node.drain());
 		await lastReplies.finish(Math.min(start + grace, clock.now() + LAST_REPLIES_MS));
