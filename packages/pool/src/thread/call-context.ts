@@ -5,7 +5,7 @@
  * X1  a call without a value in any of them has no context section.
  * X2  a value that cannot be sent fails the call.
  */
-import { AsyncLocalStorage } from "node:async_hooks";
+import { type AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { ByteWriter, decodeValue, encodeValue, kindsWritten, takeLate } from "@skein/codec";
 import { encodeSection, SectionTag, SkeinError } from "@skein/kernel";
 
@@ -26,8 +26,9 @@ export function useContext(given: readonly AsyncLocalStorage<unknown>[] | undefi
 /** Captures the current values of the instances. @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT */
 export function takeContext(): CallContext {
 	if (instances === undefined) {
-		const within = AsyncLocalStorage.snapshot();
-		return () => within(encodeContext);
+		// `AsyncLocalStorage.snapshot` costs many times as much, and a program may make all its calls before its runtime has started.
+		const context = new AsyncResource("SkeinCall");
+		return () => context.runInAsyncScope(encodeContext);
 	}
 	return encodeContext();
 }
