@@ -52,7 +52,10 @@ const columnValue = (value: RunRow[keyof RunRow]): Value => (isSource(value) ? n
 const copyArgs = ({ table }: ArgsSource): string =>
 	`UPDATE skein.runs SET args = (SELECT source.args FROM skein.${table} AS source WHERE source.seq = ?) WHERE seq = ?`;
 
-/** Locks the runs in the order of their ids, so that two transactions rarely deadlock. @param guard a condition for all of them */
+/**
+ * Locks the runs in the order of their ids, so that two transactions rarely deadlock.
+ * @param guard an SQL condition. If it is false, nothing is locked
+ */
 export const lockRuns = (queries: Queries, ids: readonly string[], guard = "true"): Promise<RunRow[]> =>
 	queries.all(`SELECT ${ROW_COLUMNS} FROM skein.runs WHERE id IN (?) AND ${guard} ORDER BY id FOR UPDATE`, ids);
 
