@@ -15,6 +15,8 @@ export interface FrameworkProject {
 	readonly env?: Readonly<Record<string, string>>;
 	/** A path whose function throws the framework's error for status 404, with the message "no such order". */
 	readonly missing?: string;
+	/** A path that responds with what functions got from `useStorage()`: see `STORED`. */
+	readonly storage?: string;
 	/** Paths of pages that show the result of `square(3)`. */
 	readonly pages?: readonly string[];
 }
@@ -28,6 +30,18 @@ export const NO_TELEMETRY = {
 };
 
 export const ANSWER = "49ms in a thread, visit 1";
+
+const refused = (key: string): string => `useStorage() has no driver for "${key}" in this worker thread`;
+
+export const STORED = {
+	write: refused("orders:2"),
+	read: refused("orders:1"),
+	list: refused("orders:"),
+	unmounted: refused("seen"),
+	mounted: [["a"], true],
+	inServer: ["paid", "note"],
+	cached: [1, 1],
+};
 
 /** A module with functions, which imports its set-up, a module of the project and a package. */
 const jobs = (directory: string, identity?: (name: string) => string | undefined): Record<string, string> => ({
@@ -126,6 +140,35 @@ export default defineEventHandler(() =>
 		throw error.statusCode === 404 ? createError(error) : error;
 	}),
 );`,
+	"server/storage.ts": `import { distributed } from "skein";
+import fsDriver from "unstorage/drivers/fs";
+useStorage().mount("notes", fsDriver({ base: "./notes" }));
+let calls = 0;
+const count = defineCachedFunction(async () => ++calls, { name: "count", maxAge: 3600 });
+const cases = {
+	write: () => useStorage("orders").setItem("2", "paid"),
+	read: () => useStorage("orders").getItem("1"),
+	list: () => useStorage("orders").getKeys(),
+	unmounted: () => useStorage().setItem("seen", true),
+	async mounted() {
+		await useStorage("notes").setItem("a", "note");
+		return [await useStorage("notes").getKeys(), (await useStorage().getKeys()).includes("notes:a")];
+	},
+	cached: async () => [await count(), await count()],
+};
+export const names = Object.keys(cases);
+export const store = distributed((name: string) => cases[name]());`,
+	// The build does not look for set-up in routes, so nothing has warned of this driver.
+	"server/routes/storage.ts": `import { spawnFn } from "skein";
+import fsDriver from "unstorage/drivers/fs";
+import { names, store } from "../storage";
+export default defineEventHandler(async () => {
+	await useStorage().mount("orders", fsDriver({ base: "./orders" })).setItem("orders:1", "paid");
+	await useStorage().setItem("seen", true);
+	const results = {};
+	for (const name of names) results[name] = await spawnFn(store, name).catch((error) => error.message.split(",")[0]);
+	return { ...results, inServer: [await useStorage("orders").getItem("1"), await useStorage("notes").getItem("a")] };
+});`,
 	"server/routes/index.ts": `import { spawnFn } from "skein";
 import { answer } from "../jobs";
 export default defineEventHandler(async () => {
@@ -145,6 +188,7 @@ export default { srcDir: "server", compatibilityDate: "2025-01-01", rollupConfig
 		build: ["nitro build"],
 		output: [".output", "server/index.mjs"],
 		missing: "/missing",
+		storage: "/storage",
 	},
 	Nuxt: {
 		packages: ["nuxt@4"],
@@ -167,6 +211,7 @@ export default defineNuxtConfig({
 		build: ["nuxt build"],
 		output: [".output", "server/index.mjs"],
 		missing: "/missing",
+		storage: "/storage",
 		pages: ["/pages/live", "/pages/prerendered"],
 	},
 	"Next.js": {

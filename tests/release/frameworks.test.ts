@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { ROOT, run } from "../support/install-skein.js";
 import { runCommand } from "../support/run-command.js";
 import { userProject } from "../support/user-project.js";
-import { ANSWER, FRAMEWORKS, type FrameworkProject, NO_TELEMETRY } from "./framework-projects.js";
+import { ANSWER, FRAMEWORKS, type FrameworkProject, NO_TELEMETRY, STORED } from "./framework-projects.js";
 
 it.for(Object.entries(FRAMEWORKS))(
 	"a server that %s has built runs from its output alone, resumes a workflow without a request, and handles queued tells at SIGTERM",
@@ -24,6 +24,7 @@ it.for(Object.entries(FRAMEWORKS))(
 		const env = { ...NO_TELEMETRY, ...framework.env, ...address, SKEIN_POOL_THREADS: "1" };
 		const get = async (path: string): Promise<string> => (await fetch(`http://127.0.0.1:${PORT}${path}`)).text();
 		let missing: string | undefined;
+		let stored: string | undefined;
 		const pages: string[] = [];
 		let answer: Promise<string> | undefined;
 		const { stderr } = await runCommand(process.execPath, [framework.output[1]], {
@@ -33,6 +34,7 @@ it.for(Object.entries(FRAMEWORKS))(
 				if (!/Listening|Ready/.test(output)) return;
 				answer ??= (async () => {
 					if (framework.missing !== undefined) missing = await get(framework.missing);
+					if (framework.storage !== undefined) stored = await get(framework.storage);
 					for (const path of framework.pages ?? []) pages.push(await get(path));
 					return get("/");
 				})().finally(() => server.kill("SIGKILL"));
@@ -40,6 +42,7 @@ it.for(Object.entries(FRAMEWORKS))(
 		});
 		expect({ answer: await answer, stderr }).toEqual({ answer: ANSWER, stderr: "" });
 		if (missing !== undefined) expect(JSON.parse(missing)).toMatchObject({ statusCode: 404, message: "no such order" });
+		if (stored !== undefined) expect(JSON.parse(stored)).toEqual(STORED);
 		for (const html of pages) expect(html).toContain("<p>9ms in a thread</p>");
 		let queued: Promise<string> | undefined;
 		const restarted = await runCommand(process.execPath, [framework.output[1]], {

@@ -21,6 +21,7 @@ import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, watchPackage } from "./bundler-macro.js";
 import { type InputOptions, inputFiles, isExternal, withFunctionFiles } from "./chunk-options.js";
 import { urlPlaceholder, writeUrls } from "./chunk-urls.js";
+import { isNitroStorage, refuseUnmountedKeys } from "./nitro-storage.js";
 import { mayNameItself, OwnModules, registersClasses, relocateAll } from "./own-module.js";
 
 /** The part of `this` in a bundler's hook that is used here. */
@@ -184,9 +185,11 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 				}
 			);
 		},
-		transformInclude: (id) => isBuild && (REQUIRED.test(id) || (isAbsolute(id) && mayHoldFunctions(id))),
+		transformInclude: (id) =>
+			isBuild && (REQUIRED.test(id) || isNitroStorage(id) || (isAbsolute(id) && mayHoldFunctions(id))),
 		transform(this: unknown, code, id) {
 			if (isVirtual(id)) return undefined;
+			if (isNitroStorage(id)) return { code: refuseUnmountedKeys(code), map: null };
 			if (REQUIRED.test(id)) return requireRuntime(code, id.replace(REQUIRED, "$1"));
 			const file = fileOf(id);
 			if (!isUserFile(file)) return separateLibrary(code, id, this as Bundler);
