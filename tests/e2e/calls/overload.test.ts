@@ -1,9 +1,24 @@
 // Tests a caller that is faster than its callee. Its calls wait in order up to a limit, and further calls are refused.
 import { createRuntime, type Runtime } from "skein";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { add, later } from "../fixtures/functions.js";
+import { createGate } from "../../support/create-gate.js";
+import { add, later, stoppableUntil } from "../fixtures/functions.js";
 
 const WINDOW = 50;
+
+/** Makes calls that are held until the window is full. Returns the most that the callee had at once. */
+async function maxRunning(caller: Runtime, callee: Runtime, calls: number, window: number): Promise<number> {
+	const gate = createGate();
+	const handles = Array.from({ length: calls }, () => caller.spawnFn(stoppableUntil, gate.file));
+	await expect.poll(() => callee.metrics().running, { timeout: 20_000 }).toBeGreaterThanOrEqual(window);
+	gate.open();
+	let max = 0;
+	for (const handle of handles) {
+		max = Math.max(max, callee.metrics().running);
+		await handle;
+	}
+	return max;
+}
 
 describe("a caller with a window of 50 calls on a link", () => {
 	let node: Runtime;
@@ -22,27 +37,14 @@ describe("a caller with a window of 50 calls on a link", () => {
 	});
 
 	it("has no more than that at the callee, and every call completes (W116)", async () => {
-		let max = 0;
-		const handles = Array.from({ length: 550 }, (_, i) => program.spawnFn(later, 1, i));
-		for (const handle of handles) {
-			max = Math.max(max, node.metrics().running);
-			expect(await handle).toBe(handles.indexOf(handle));
-		}
-		expect(max).toBeGreaterThan(1);
-		expect(max).toBeLessThanOrEqual(WINDOW);
+		expect(await maxRunning(program, node, 550, WINDOW)).toBe(WINDOW);
 	});
 
 	it("has no more at a callee that wants fewer than it might send, which refuses none (W116)", async () => {
 		const transport = "memory://narrow";
 		await using narrow = await createRuntime({ transport, pool: { threads: 1 }, limits: { window: 5 } });
 		await using caller = await createRuntime({ pool: { threads: 0 }, discovery: { static: [narrow.address] } });
-		let max = 0;
-		const handles = Array.from({ length: 100 }, (_, i) => caller.spawnFn(later, 1, i));
-		for (const [i, handle] of handles.entries()) {
-			max = Math.max(max, narrow.metrics().running);
-			expect(await handle).toBe(i);
-		}
-		expect(max).toBe(5);
+		expect(await maxRunning(caller, narrow, 100, 5)).toBe(5);
 		expect(caller.metrics()).toMatchObject({ retried: 0 });
 	});
 

@@ -286,16 +286,16 @@ describe("tenants of one program", () => {
 			pool: { threads: 4 },
 			tenants: { big: { weight: 3 }, small: { weight: 1 }, bound: { quota: { slots: 1 } } },
 		});
-		const one = shared.place().withResources({ slots: 1 });
 		const order: string[] = [];
+		// Each call takes all slots, so the calls end in the order of their turns.
 		const run = async (tenant: string): Promise<void> => {
-			await one.withTenant(tenant).spawnFn(sleep, 5);
+			await shared.place().withResources({ slots: 3 }).withTenant(tenant).spawnFn(add, 1, 2);
 			order.push(tenant);
 		};
 		const all = Array.from({ length: 24 }, (_, at) => run(at % 2 === 0 ? "big" : "small"));
 		await Promise.all(all);
-		const early = order.slice(0, 12);
-		expect(count(early, "big")).toBeGreaterThanOrEqual(8);
+		expect(count(order.slice(0, 12), "big")).toBe(9);
+		const one = shared.place().withResources({ slots: 1 });
 		let max = 0;
 		const measure = (): void => {
 			max = Math.max(max, 3 - shared.nodes()[0]!.free.slots!);
