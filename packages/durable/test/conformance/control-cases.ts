@@ -99,11 +99,33 @@ export function controlCases(it: Declare): void {
 		expect(journal).toMatchObject([{ name: "other" }, { name: "log" }, { group: "redo", name: error }]);
 	});
 
+	it("retryStep leaves the history of a completed or cancelled run as it is", async (world) => {
+		const node = await world.node();
+		for (const end of ["complete", "cancel"]) {
+			const attempt = await world.start(node);
+			const { id } = attempt;
+			await attempt.write({ group: "step", name: "send", failed: true });
+			if (end === "cancel") await world.store.cancel(id);
+			await attempt.complete();
+			expect(await world.store.retryStep(id, "send"), end).toBe(false);
+			expect((await world.store.history(id))!.journal, end).toMatchObject([{ name: "send", failed: true }]);
+		}
+		expect(await world.store.retryStep(NO_RUN, "send")).toBe(false);
+	});
+
 	it("close resolves `closed`, and what was asked before is stored", async (world) => {
 		const [other, run] = [await world.connect(), newRun()];
 		const added = other.add(run);
 		await Promise.all([other.close(), other.closed, added]);
 		expect(await world.status(run.id)).toBe("waiting");
+	});
+
+	it("close rejects the waits for a run", async (world) => {
+		const [other, id] = [await world.connect(), await world.add()];
+		const waits = Promise.allSettled([other.ended(id, forever()), other.progress(id, 0, forever())]);
+		await other.find(id);
+		await other.close();
+		expect((await waits).map(({ status }) => status)).toEqual(["rejected", "rejected"]);
 	});
 }
 

@@ -121,6 +121,31 @@ it("runs with and without a limit start in order if they share the slots", () =>
 		}
 	}));
 
+it("retryStep refuses a run that a node has claimed meanwhile", () =>
+	simulate(async (world) => {
+		const attempt = await world.start(await world.node());
+		await attempt.write({ group: "step", name: "send", failed: true });
+		await expect(world.store.retryStep(attempt.id, "send")).rejects.toMatchObject({ code: "SKEIN_DURABLE_STEP" });
+	}));
+
+it("a run that is given back keeps its place and has not begun, unless it was cancelled meanwhile", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node({ slots: 2 });
+		const [first, cancelled] = [await world.start(node), await world.start(node)];
+		await pass(1);
+		const later = await world.add();
+		await pass(1);
+		await node.claims.stop();
+		await world.store.cancel(cancelled.id);
+		for (const { run } of [first, cancelled]) await run.giveBack!();
+		const other = await world.node({ slots: 1 });
+		const again = await world.expectNext(other, first.id);
+		expect([again.run.isNew, again.head]).toEqual([true, first.head]);
+		await again.complete();
+		await world.expectNext(other, later);
+		expect(await world.status(cancelled.id)).toBe("cancelled");
+	}));
+
 it("a cancel reaches the children that the journal of their parent does not have yet", () =>
 	simulate(async (world) => {
 		const parent = await world.start(await world.node({ slots: 1 }));

@@ -1,6 +1,6 @@
 /**
  * The conformance suite of `RunStore`. Its tests run concurrently, each in an empty store. `memory.test.ts` runs it here, and
- * `../slow` runs it on a directory, PostgreSQL and JetStream. What takes days or years is in `long-times.test.ts`.
+ * `../slow` runs it on a directory, PostgreSQL and JetStream. What takes days or years runs in simulated time: see `simulate.ts`.
  */
 import { describe, it } from "vitest";
 import { openStore } from "../../src/open-store.js";

@@ -202,6 +202,18 @@ export function childCases(it: Declare): void {
 		expect(await world.status(foreign.id)).toBe("failed");
 	});
 
+	it("a stale attempt of a parent resumes no failed child", async (world) => {
+		const node = await world.node();
+		const stale = await world.start(node);
+		const child = await world.expectNext(node, await world.call(stale, 0));
+		await child.fail();
+		await stale.retries(await stale.write({ group: "run", name: child.id, failed: true }));
+		await stale.lose();
+		await world.expectNext(node, stale.id);
+		await stale.open();
+		expect(await world.status(child.id)).toBe("failed");
+	});
+
 	it(
 		"a child's end is retained after keep while its parent is open, and other ends are removed",
 		async (world) => {
