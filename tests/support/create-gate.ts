@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 
-/** A call of `stoppableUntil` or `blockUntil` with this file runs until the gate is opened. */
+/** A call of `heldUntil`, `stoppableUntil` or `blockUntil` with this file runs until the gate is opened. */
 export function createGate(): { readonly file: string; open(): void } {
 	const folder = mkdtempSync(join(tmpdir(), "skein-gate-"));
 	onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -2,21 +2,21 @@
 import { createRuntime, type Runtime } from "skein";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createGate } from "../../support/create-gate.js";
-import { add, later, stoppableUntil } from "../fixtures/functions.js";
+import { add, heldUntil, later } from "../fixtures/functions.js";
 
 const WINDOW = 50;
 
 /** Makes calls that are held until the window is full. Returns the most that were in flight at once. */
 async function maxRunning(caller: Runtime, callee: Runtime, calls: number, window: number): Promise<number> {
 	const gate = createGate();
-	const handles = Array.from({ length: calls }, () => caller.spawnFn(stoppableUntil, gate.file));
+	const handles = Array.from({ length: calls }, (_, i) => caller.spawnFn(heldUntil, gate.file, i));
 	await expect.poll(() => callee.metrics().running, { timeout: 20_000 }).toBeGreaterThanOrEqual(window);
 	// The callee would refuse calls beyond its window, so its count alone does not show that the caller holds them back.
 	let max = handles.filter(({ status }) => status === "running").length;
 	gate.open();
-	for (const handle of handles) {
+	for (const [i, handle] of handles.entries()) {
 		max = Math.max(max, callee.metrics().running);
-		await handle;
+		expect(await handle).toBe(i);
 	}
 	return max;
 }
@@ -46,6 +46,7 @@ describe("a caller with a window of 50 calls on a link", () => {
 		await using narrow = await createRuntime({ transport, pool: { threads: 1 }, limits: { window: 5 } });
 		await using caller = await createRuntime({ pool: { threads: 0 }, discovery: { static: [narrow.address] } });
 		expect(await maxRunning(caller, narrow, 100, 5)).toBe(5);
+		expect(caller.metrics()).toMatchObject({ retried: 0 });
 	});
 
 	it("is refused what is beyond the queue, and only that (W116)", async () => {
