@@ -49,6 +49,12 @@ it("retry --step resumes the run after an outage that follows the removal of the
 	expect(await run("retry", ID, "--step", "charge")).toEqual([`${ID}: retry scheduled`]);
 });
 
+it("retry --step says that it has removed the errors of a run that has then changed", async () => {
+	const { opened, methods, run } = await prepare();
+	using _ = vi.spyOn(methods, "retryStep").mockImplementationOnce((id) => opened.cancel(id));
+	await expect(run("retry", ID, "--step", "charge")).rejects.toThrow(/"charge" were removed, but .* is cancelled/);
+});
+
 it("retry triggers a schedule once after an outage that follows the commit", async () => {
 	const { opened, methods, run } = await prepare({ cron: { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run" } });
 	const { retry } = methods;

@@ -52,7 +52,7 @@ export const CONTROL_WRITES = {
 
 	async retryStep(rows: RunRows, { id }: Target, step: string): Promise<boolean> {
 		const row = rows.get(id);
-		if (row === undefined || row.state === STATE.completed || row.state === STATE.cancelled) return false;
+		if (row === undefined || !(isOpen(row) || row.state === STATE.failed)) return false;
 		if (row.state === STATE.running)
 			throw new SkeinError(
 				"SKEIN_DURABLE_STEP",

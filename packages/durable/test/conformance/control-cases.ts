@@ -113,6 +113,14 @@ export function controlCases(it: Declare): void {
 		expect(await world.store.retryStep(NO_RUN, "send")).toBe(false);
 	});
 
+	it("retryStep refuses a run that was dismissed, because no retry can follow", async (world) => {
+		const attempt = await world.start(await world.node());
+		await attempt.write({ group: "step", name: "send", failed: true });
+		await attempt.fail();
+		await world.store.cancel(attempt.id);
+		expect(await world.store.retryStep(attempt.id, "send")).toBe(false);
+	});
+
 	it("close resolves `closed`, and what was asked before is stored", async (world) => {
 		const [other, run] = [await world.connect(), newRun()];
 		const added = other.add(run);

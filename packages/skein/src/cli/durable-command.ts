@@ -2,16 +2,16 @@
 import {
 	hasRuns,
 	journalLines,
-	nameEffectsAfter,
 	type RunStore,
 	requireRun,
 	schemaOf,
 	schemaSql,
 	valueBytes,
 } from "@skein/durable/service";
-import { nearestName, realDate } from "@skein/kernel";
+import { nearestName } from "@skein/kernel";
 import { loadConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { signalValue, undeliveredSignal } from "../internal/dashboard-jobs.js";
+import { changeEach, retryRun } from "./change-runs.js";
 import { chosenRuns, type Filters, idOf, requireMatch } from "./chosen-runs.js";
 import { drainQueue } from "./drain-queue.js";
 import { reportIgnored } from "./ignored-arguments.js";
@@ -123,8 +123,7 @@ const VERBS: Readonly<Record<string, (request: VerbRequest) => Promise<Later | u
 		print(`${id}: signal sent`);
 	},
 	async retry({ store, id, step }) {
-		if (step !== undefined) await retryStep(store, id, step);
-		await store.retry(id, realDate(), {});
+		await retryRun(store, id, step);
 		print(`${id}: retry scheduled`);
 	},
 	async cancel({ store, id, force }) {
@@ -219,21 +218,11 @@ export async function durableCommand(args: string[]): Promise<number> {
 		}
 		const { runs, hasMore } = await chosenRuns(store, request);
 		const chosen = runs.slice(0, limit);
-		for (const { id } of chosen) await run({ store, id, ...request });
+		const refused = await changeEach(chosen, (id) => run({ store, id, ...request }));
 		if (hasMore || chosen.length < runs.length) printError("skein: more runs match, which --limit has left unchanged");
 		else if (runs.length === 0) print("no matching runs");
+		if (refused > 0) throw new UsageError(`${verb} was refused for ${refused} of ${chosen.length} matching runs`);
 		return undefined;
 	});
 	return later === undefined ? 0 : later(config, flags.entry === undefined ? config.entry : listOf(flags.entry));
-}
-
-async function retryStep(store: RunStore, id: string, step: string): Promise<void> {
-	if ((await requireRun(store, id)).status === "running")
-		throw new UsageError(`${id} is running; a step can be retried only while the run is failed or sleeping`);
-	const effects = nameEffectsAfter((await store.history(id))?.journal ?? [], step);
-	if (!(await store.retryStep(id, step))) throw new UsageError(`${id} has no failed step ${JSON.stringify(step)}`);
-	if (effects.length > 0)
-		printError(
-			`skein: ${id}: what the run did after the failure stays recorded: ${effects.join(", ")}. If that undid earlier steps, the run continues without their effects, because they are not repeated; in that case cancel it, or restore those effects`,
-		);
 }
