@@ -37,6 +37,7 @@ export const STORED = {
 	write: refused("orders:2"),
 	read: refused("orders:1"),
 	list: refused("orders:"),
+	clear: refused("orders:"),
 	unmounted: refused("seen"),
 	mounted: [["a"], true],
 	inServer: ["paid", "note"],
@@ -149,8 +150,11 @@ const cases = {
 	write: () => useStorage("orders").setItem("2", "paid"),
 	read: () => useStorage("orders").getItem("1"),
 	list: () => useStorage("orders").getKeys(),
+	clear: () => useStorage("orders").clear().then(() => "cleared"),
 	unmounted: () => useStorage().setItem("seen", true),
 	async mounted() {
+		await useStorage("notes").setItem("old", "note");
+		await useStorage().clear("notes");
 		await useStorage("notes").setItem("a", "note");
 		return [await useStorage("notes").getKeys(), (await useStorage().getKeys()).includes("notes:a")];
 	},

@@ -9,6 +9,7 @@ export const isNitroStorage = (id: string): boolean => id.endsWith("#nitro-inter
 /**
  * Extends Nitro's module that exports `storage`, so that threads refuse those keys. Nitro's cached functions use keys
  * under `cache:`, which are safe to lose. `getKeys` also asks the memory for a prefix that has a driver.
+ * `clear` asks no driver for a prefix without one, so it gets the refusal from `getKeys`.
  */
 export const refuseUnmountedKeys = (code: string): string => `${code}
 if (${IN_THREAD} && storage.getMount("").driver.name === "memory") {
@@ -26,5 +27,10 @@ if (${IN_THREAD} && storage.getMount("").driver.name === "memory") {
 			);
 		};
 	storage.mount("", guarded);
+	const { clear } = storage;
+	storage.clear = async (prefix, ...rest) => {
+		if (prefix && storage.getMount(prefix).base === "") await storage.getKeys(prefix);
+		return clear.call(storage, prefix, ...rest);
+	};
 }
 `;
