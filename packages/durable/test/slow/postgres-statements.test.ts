@@ -120,6 +120,17 @@ it("exchanges and lookups by key read no more rows than they need, whatever the 
 	expect((await sql(counts))[0]!.read).toBeLessThan(1_000);
 });
 
+it("a large update is planned without nested loops, and so does not share the statement of a small one", async () => {
+	const link = await openLink(address);
+	await sql(`CREATE TABLE ${schema}.updates (text text, loops text);
+		CREATE FUNCTION ${schema}.record() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+			INSERT INTO ${schema}.updates VALUES (current_query(), current_setting('enable_nestloop')); RETURN NULL; END $$;
+		CREATE TRIGGER records AFTER UPDATE ON ${schema}.runs EXECUTE FUNCTION ${schema}.record()`);
+	for (const count of [1, 50]) await work(link, `${count}`, count);
+	const settings = `SELECT array_agg(DISTINCT loops) AS loops FROM ${schema}.updates WHERE text LIKE '%unnest%' GROUP BY text`;
+	expect(await sql(`${settings} ORDER BY 1`)).toEqual([{ loops: ["off"] }, { loops: ["on"] }]);
+});
+
 it("a plan for an empty table, which scans a whole index, is not used after a second", async () => {
 	const clock = createVirtualClock();
 	const link = await openLink(address, 30_000, clock);
