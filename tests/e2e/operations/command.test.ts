@@ -44,6 +44,17 @@ it("a command with --help prints its usage and its flags, and does not run", asy
 	expect(stdout).toMatch(/^usage: skein drain .*\n {2}--grace /s);
 });
 
+it("every command that skein --help lists prints its own usage with --help, and does not run", async () => {
+	const names = (await skein(["--help"])).stdout.match(/(?<=^ {2})\w+/gm)!;
+	expect(names.length).toBeGreaterThan(30);
+	for (const name of names) {
+		const { code, stdout, stderr } = await skein([name, "--help"], { cwd: directory });
+		expect([code, stderr], name).toEqual([0, ""]);
+		expect(stdout).toMatch(new RegExp(`^usage: skein ${name} `));
+		expect(readdirSync(directory), name).toEqual([]);
+	}
+});
+
 describe("skein run", () => {
 	it.each(["unix", "tcp", "memory"])(
 		"spreads a program over nodes on %s, and runs its top level once",
