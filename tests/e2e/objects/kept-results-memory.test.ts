@@ -7,6 +7,8 @@ import { runInNewContext } from "node:vm";
 import { createRuntime, type Runtime, type SkeinConfig } from "skein";
 import { afterAll, expect, it } from "vitest";
 import { installedSkein } from "../../support/install-outside.js";
+import { runCommand } from "../../support/run-command.js";
+import { fixture, REGISTER } from "../../support/start-node.js";
 import { countProduced, doubleAll, fillLarge, lastOf } from "../fixtures/chain.js";
 
 const folder = mkdtempSync(join(tmpdir(), "skein-room-"));
@@ -74,4 +76,11 @@ it("if nothing is freed in time, those without capacity are refused, and one tha
 	expect(handles[3]!.status).toBe("cancelled");
 	await kept[0]!.free();
 	expect(await patient.spawnFn(lastOf, kept[4]!)).toBe(4);
+});
+
+it("results that an idle program has dropped give their memory to one that waits (U1)", async () => {
+	// V8 would otherwise collect by itself some seconds after the start, and hide that Skein does not.
+	const flags = ["--no-memory-reducer", "--expose-gc", "--import", REGISTER];
+	const { stdout, stderr, code } = await runCommand(process.execPath, [...flags, fixture("drops-kept-results.ts")]);
+	expect([stderr, stdout, code]).toEqual(["", "[ 1, 2, 3 ]\n4\n", 0]);
 });
