@@ -45,19 +45,29 @@ it("asks a blocked thread and no other, while threads start and are terminated",
 });
 
 it("a process that ends during a query prints nothing about a debugger", async () => {
-	// The thread responds slowly, so the session is still open when the process ends.
+	// The thread responds only when the exiting process waits for it, so the session is open until then.
 	const thread = `globalThis[Symbol.for("skein.blocking-task")] = () => {
 			require("node:worker_threads").parentPort.postMessage("asked");
-			for (const until = Date.now() + 300; Date.now() < until; );
+			Atomics.wait(require("node:worker_threads").workerData, 0, 0);
 		};
 		require("node:worker_threads").parentPort.postMessage("ready");
 		setInterval(() => undefined, 1_000);`;
 	const program = `import { once } from "node:events";
 		import { Worker } from "node:worker_threads";
 		import { askThreads } from ${JSON.stringify(new URL("../dist/host/ask-threads.js", import.meta.url))};
-		const worker = new Worker(${JSON.stringify(thread)}, { eval: true, execArgv: [] });
+		const gate = new Int32Array(new SharedArrayBuffer(4));
+		const worker = new Worker(${JSON.stringify(thread)}, { eval: true, execArgv: [], workerData: gate });
 		await once(worker, "message");
-		worker.once("message", () => process.exit());
+		worker.once("message", () => {
+			const { wait } = Atomics;
+			Atomics.wait = (words, index, value) => {
+				Atomics.store(gate, 0, 1);
+				Atomics.notify(gate, 0);
+				// Without the timeout, which a busy machine might reach.
+				return wait(words, index, value);
+			};
+			process.exit();
+		});
 		for (;;) await askThreads([worker.threadId]);`;
 	const ended = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
 	expect(ended.stderr).toBe("");
