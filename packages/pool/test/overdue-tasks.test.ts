@@ -2,9 +2,10 @@
 import { FrameKind, type PoolCall } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { afterEach, describe, expect, it, vi } from "vitest";
+import { type AskThreads, askThreads } from "../dist/host/ask-threads.js";
 import { type OverdueChannel, OverdueTasks } from "../src/host/overdue-tasks.js";
 import type { BlockingTask } from "../src/thread/blocking-task.js";
-import { startPool, type TestCall, type TestPool } from "./fixtures/start-pool.js";
+import { createGate, startPool, type TestCall, type TestPool } from "./fixtures/start-pool.js";
 
 let open: TestPool | undefined;
 const start = (...args: Parameters<typeof startPool>): TestPool => {
@@ -21,9 +22,17 @@ async function begun(...calls: TestCall[]): Promise<void> {
 	while (calls.some(({ phase }) => phase !== "started")) await turn();
 }
 
+/** On a busy machine a thread may respond too late, and then counts as held by native code (O4). */
+const askUntilResponse: AskThreads = async (threads) => {
+	for (;;) {
+		const responses = await askThreads(threads);
+		if (responses.size > 0 || open === undefined) return responses;
+	}
+};
+
 describe("a task that blocks its thread when its grace period is over", () => {
 	it("is ended with the thread, and calls that had not begun run in another one", async () => {
-		const { call, pool } = start(1);
+		const { call, pool } = start(1, { askThreads: askUntilResponse });
 		const neighbour = call("hang");
 		const bad = call("endlessMatch");
 		await begun(neighbour, bad);
@@ -53,23 +62,30 @@ describe("a task that blocks its thread when its grace period is over", () => {
 describe("a task that only waits for something", () => {
 	it("frees its slot at the end of its grace period, and ends no thread", async () => {
 		const { call, pool } = start(1);
-		const [hangs, stays, later] = [call("hang"), call("later", 100_000, 1), call("later", 300, "value")];
+		const gate = createGate();
+		const hangs = call("hang");
+		const [stays, later] = [call("heldUntil", createGate().id, 1), call("heldUntil", gate.id, "value")];
 		await begun(hangs, stays);
 		pool.abort(hangs, 50);
 		pool.abort(hangs, 50);
 		expect(await hangs.reply).toMatchObject({ kind: FrameKind.cancelled, answers: 1 });
+		gate.open();
 		expect((await later.reply).value).toBe("value");
+		// A thread that got no processor time has yet to learn that the call was completed without it (O4).
+		await expect.poll(() => pool.stats().running).toBe(1);
 		expect([pool.stats().running, stays.answers]).toEqual([1, 0]);
 		expect(pool.stats().threadsLost).toBe(0);
 	});
 
 	it("does not end the thread while a task that nobody stopped calculates there", async () => {
-		const { call, pool } = start(1);
-		const [hangs, calculates] = [call("hang"), call("busyLater", 700)];
+		const { call, pool } = start(1, { askThreads: askUntilResponse });
+		const gate = createGate();
+		const [hangs, calculates] = [call("hang"), call("busyLater", gate.id, 700)];
 		await begun(hangs, calculates);
 		pool.abort(hangs, 30);
-		expect((await calculates.reply).value).toBe(700);
 		expect((await hangs.reply).kind).toBe(FrameKind.cancelled);
+		gate.open();
+		expect((await calculates.reply).value).toBe(700);
 		expect(pool.stats().threadsLost).toBe(0);
 	});
 });

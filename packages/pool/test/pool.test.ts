@@ -1,7 +1,7 @@
 import { bareFrame, FrameKind, HEADER_BYTES, isSkeinError } from "@skein/kernel";
 import { afterEach, describe, expect, it } from "vitest";
 import type { WorkerChannel } from "../dist/host/worker-channel.js";
-import { startPool, type TestPool } from "./fixtures/start-pool.js";
+import { createGate, startPool, type TestPool } from "./fixtures/start-pool.js";
 
 let open: TestPool | undefined;
 const start = (...args: Parameters<typeof startPool>): TestPool => {
@@ -51,15 +51,17 @@ describe("calls", () => {
 
 	it("run concurrently in one thread when they are asynchronous", async () => {
 		const { call } = start(1);
-		const slow = call("later", 100_000, "slow");
-		expect(await call("later", 1, "quick").reply).toMatchObject({ value: "quick" });
+		const [closed, opened] = [createGate(), createGate()];
+		opened.open();
+		const slow = call("heldUntil", closed.id, "slow");
+		expect(await call("heldUntil", opened.id, "quick").reply).toMatchObject({ value: "quick" });
 		expect(slow.answers).toBe(0);
 	});
 
 	it("do not wait behind a long one while another thread is idle", async () => {
 		const { call } = start(2);
 		await Promise.all([call("busy", 1).reply, call("busy", 1).reply]);
-		const long = call("busy", 1_000_000);
+		const long = call("busy", Number.POSITIVE_INFINITY);
 		const short = await Promise.all([1, 2, 3, 4].map((n) => call("add", n, n).reply));
 		expect([short.map(({ value }) => value), long.answers]).toEqual([[2, 4, 6, 8], 0]);
 	});
@@ -68,7 +70,13 @@ describe("calls", () => {
 		const { call } = start(2);
 		// Both functions must count as short before the test, so that a thread is given many calls at once.
 		for (let i = 0; i < 40; i += 1) await Promise.all([call("busy", 0), call("busy", 0)].map(({ reply }) => reply));
-		const blocking = call("busy", 1_000_000);
+		// A busy machine makes some of them seem long.
+		for (let isShort = false; !isShort; ) {
+			const probe = call("busy", 0);
+			await probe.reply;
+			isShort = probe.estimate < 100;
+		}
+		const blocking = call("busy", Number.POSITIVE_INFINITY);
 		const behind = Array.from({ length: 40 }, () => call("busy", 0));
 		const channels = behind.map((sent) => sent.channel);
 		expect(channels).toContain(blocking.channel);
@@ -78,11 +86,17 @@ describe("calls", () => {
 
 	it("that are finished are reported before a long one of the same thread ends", async () => {
 		const { call } = start(1);
+		const [opened, gate] = [createGate(), createGate()];
+		opened.open();
+		// A thread also sends its replies while it loads a function, so it must have both by then.
+		await call("busyUntil", opened.id).reply;
 		await Promise.all(Array.from({ length: 200 }, () => call("add", 1, 1).reply));
 		const order: string[] = [];
 		const short = call("add", 1, 1).reply.then(() => order.push("short"));
-		const long = call("busy", 200).reply.then(() => order.push("long"));
-		await Promise.all([short, long]);
+		const long = call("busyUntil", gate.id).reply.then(() => order.push("long"));
+		await short;
+		gate.open();
+		await long;
 		expect(order).toEqual(["short", "long"]);
 	});
 
@@ -95,7 +109,7 @@ describe("calls", () => {
 		// This call runs in the replacement.
 		await call("add", 0, 0).reply;
 		for (let round = 0; round < 20; round += 1) await keyed("busy", 0).reply;
-		const [short, endless] = [keyed("busy", 0), keyed("busy", 1e9)];
+		const [short, endless] = [keyed("busy", 0), keyed("busy", Number.POSITIVE_INFINITY)];
 		expect((await short.reply).kind).toBe(FrameKind.ok);
 		expect(endless.channel).toBe(stays.channel);
 	});
@@ -113,9 +127,11 @@ describe("calls", () => {
 describe("abort", () => {
 	it("keeps a queued call from ever running", async () => {
 		const { call, pool } = start(1);
-		const first = call("busy", 50);
+		const gate = createGate();
+		const first = call("busyUntil", gate.id);
 		const queued = Array.from({ length: 5 }, () => call("exit", 1));
 		for (const sent of queued) pool.abort(sent);
+		gate.open();
 		for (const sent of queued) expect((await sent.reply).kind).toBe(FrameKind.cancelled);
 		expect((await first.reply).kind).toBe(FrameKind.ok);
 		expect(pool.stats().threadsLost).toBe(0);
@@ -140,7 +156,7 @@ describe("abort", () => {
 		while (channel.ring.fits(3 * HEADER_BYTES)) channel.send(bareFrame(FrameKind.abort, first.id));
 		const loop = call("busy", Number.POSITIVE_INFINITY);
 		expect(loop).toMatchObject({ phase: "sent", position: -1 });
-		await expect.poll(() => channel.hasStarted(loop), { timeout: 30_000 }).toBe(true);
+		await expect.poll(() => channel.hasStarted(loop)).toBe(true);
 		pool.abort(loop, 0);
 		expect((await loop.reply).kind).toBe(FrameKind.lost);
 		expect(await call("add", 3, 4).reply).toMatchObject({ value: 7 });
@@ -224,7 +240,7 @@ describe("a thread that ends", () => {
 describe("close", () => {
 	it("settles every call that was not finished, and refuses later ones", async () => {
 		const { call, pool } = start(1);
-		const sentCalls = [call("later", 100_000, 1), call("busy", 20), call("add", 1, 1)];
+		const sentCalls = [call("hang"), call("busyUntil", createGate().id), call("add", 1, 1)];
 		await pool.close();
 		for (const sent of sentCalls)
 			expect([FrameKind.lost, FrameKind.refused, FrameKind.ok]).toContain((await sent.reply).kind);

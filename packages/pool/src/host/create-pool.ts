@@ -41,13 +41,13 @@ import {
 	type ThreadState,
 } from "@skein/kernel";
 import { WorkEstimate } from "../work-estimate.js";
-import { askThreads } from "./ask-threads.js";
+import { type AskThreads, askThreads } from "./ask-threads.js";
 import { CallStealer } from "./call-stealer.js";
 import { ChannelBalancer } from "./channel-balancer.js";
 import { ChannelFailures } from "./channel-failures.js";
 import { ChannelSupervisor, type SupervisorOptions } from "./channel-supervisor.js";
 import { OpenCalls } from "./open-calls.js";
-import { OverdueTasks } from "./overdue-tasks.js";
+import { type OverdueOwner, OverdueTasks } from "./overdue-tasks.js";
 import { MAX_BACKLOG_US } from "./pick-channel.js";
 import { QueuedCalls } from "./queued-calls.js";
 import { WorkerChannel } from "./worker-channel.js";
@@ -60,6 +60,8 @@ export interface PoolOptions extends SupervisorOptions {
 	readonly adaptsLimits?: boolean;
 	/** The setting `pool.replaceBlocked`. */
 	readonly replaceBlocked?: boolean | undefined;
+	/** @internal Asks blocked threads which task they run. The default leaves out those that respond late. */
+	readonly askThreads?: AskThreads;
 	/** Called after each batch of replies from a thread, before the promises that they settled run their callbacks. */
 	readonly afterReplies?: () => void;
 }
@@ -131,15 +133,14 @@ class ThreadPool implements WorkerPool {
 			isBusy,
 			recycle: () => this.#channels.recycler?.check(),
 		});
-		const overdue = {
+		const overdue: OverdueOwner<WorkerChannel> = {
 			channels: () => this.#channels.all(),
-			release: (call: PoolCall) => calls.release(call),
+			release: (call) => calls.release(call),
 			calls: () => calls.table.values(),
-			end: (channel: WorkerChannel, call: PoolCall | undefined) =>
-				this.#channels.terminate(channel, call, "blocked it past the grace period"),
+			end: (channel, call) => this.#channels.terminate(channel, call, "blocked it past the grace period"),
 			replaceBlocked: options.replaceBlocked,
 		};
-		this.#overdue = new OverdueTasks(overdue, clock, askThreads);
+		this.#overdue = new OverdueTasks(overdue, clock, options.askThreads ?? askThreads);
 	}
 
 	submit(call: PoolCall, frame: Frame): void {
