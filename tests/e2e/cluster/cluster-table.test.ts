@@ -1,8 +1,9 @@
 // Tests what a node knows of its cluster, and that `/ready`, the metrics, `skein nodes` and the first calls go by it.
 import { mkdtempSync, rmSync } from "node:fs";
-import { connect, createServer, type Socket } from "node:net";
+import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import { type ClusterEvent, createRuntime, type Runtime, type SkeinConfig } from "skein";
 import { afterAll, expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../../support/run-command.js";
@@ -30,6 +31,32 @@ async function ask(runtime: Runtime, path: string): Promise<string> {
 	return `${response.status} ${await response.text()}`;
 }
 
+/** Starts a proxy that passes on only the first frame of a node, until the returned function is called. */
+function holdAfterHello(name: string, nodeName: string): () => void {
+	let release!: () => void;
+	const released = new Promise<void>((resolve) => {
+		release = resolve;
+	});
+	const proxy = createServer((near) => {
+		const node = connect(join(folder, nodeName));
+		async function* hold(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+			let helloLeft: number | undefined;
+			for await (const chunk of chunks) {
+				helloLeft ??= chunk.readUInt32LE(0);
+				const passed = Math.min(helloLeft, chunk.length);
+				helloLeft -= passed;
+				yield chunk.subarray(0, passed);
+				if (helloLeft === 0) await released;
+				yield chunk.subarray(passed);
+			}
+		}
+		near.pipe(node);
+		pipeline(node, hold, near, () => undefined);
+	}).listen(join(folder, name));
+	onTestFinished(() => void proxy.close());
+	return release;
+}
+
 it("a node is ready when it has met one of its addresses, and stays ready when that one ends", async () => {
 	vi.spyOn(process, "emitWarning").mockReturnValue();
 	const node = await start("late", [at("nobody"), at("early")], { transport: at("late") });
@@ -37,7 +64,7 @@ it("a node is ready when it has met one of its addresses, and stays ready when t
 		/^503 The node has not reached any .*nobody \(cannot reach .*: there is no such/,
 	);
 	const early = await createRuntime({ transport: at("early"), node: { name: "early" }, pool: { threads: 0 } });
-	await expect.poll(() => ask(node, "/ready"), { timeout: 20_000 }).toBe("200 ready\n");
+	await expect.poll(() => ask(node, "/ready")).toBe("200 ready\n");
 	expect(node.cluster().nodes).toEqual([{ name: "early", address: at("early"), state: "met" }]);
 	await early.shutdown();
 	await expect.poll(() => node.cluster().nodes).toMatchObject([{ name: "early", state: "left" }]);
@@ -68,19 +95,12 @@ it("a program's first call reaches a node that only its far seed knows", async (
 	onTestFinished(() => first.kill());
 	const second = await startNode("second", at("second"), "--label", "zone=eu-2", "--seed", first.address);
 	onTestFinished(() => second.kill());
-	const far = createServer((near) => {
-		const node = connect(join(folder, "first"));
-		const carry = (from: Socket, to: Socket): void => {
-			from.on("data", (data) => void setTimeout(() => to.write(data), 150));
-			from.on("close", () => void setTimeout(() => to.destroy(), 150));
-			from.on("error", () => undefined);
-		};
-		carry(near, node);
-		carry(node, near);
-	}).listen(join(folder, "far"));
-	onTestFinished(() => void far.close());
-	const program = await start("program", [at("far")]);
-	expect(await program.place().inZone("eu-2").spawnFn(whereAmI)).toMatchObject({ node: "second" });
+	const release = holdAfterHello("far", "first");
+	const program = await start("program", [], { discovery: { static: [at("far")], joinTimeout: "1h" } });
+	const call = program.place().inZone("eu-2").spawnFn(whereAmI);
+	expect(program.cluster().nodes).toMatchObject([{ name: "first", state: "met" }]);
+	release();
+	expect(await call).toMatchObject({ node: "second" });
 
 	await second.kill();
 	await expect.poll(() => ask(program, "/metrics")).toContain("\nskein_nodes_lost 1\n");
