@@ -62,7 +62,7 @@ describe("while a task is in a system call", () => {
 		await pipe.opened();
 		stuck.kill();
 		await stuck.outcome();
-		await expect.poll(() => warnings.mock.calls.join(), { timeout: 30_000 }).toMatch(/readPipe.* cannot exit/);
+		await expect.poll(() => warnings.mock.calls.join()).toMatch(/readPipe.* cannot exit/);
 		await pipe.release();
 	});
 
@@ -97,7 +97,12 @@ exports.link = distributed({ id: "my-app/link", module: require("node:url").path
 const handle = spawnFn(require("./jobs.js").link);
 const ways = { exit: () => process.exit(), kill: () => handle.kill(), shutdown: () => Runtime.current().shutdown() };
 handle.outcome();
-handle.progress.next().then(() => setTimeout(ways[process.argv[2]], 40));`,
+// No code runs during the linking that could report it. Processor time shows it, however busy the machine is.
+handle.progress.next().then(() => {
+	const before = process.cpuUsage();
+	const poll = () => (process.cpuUsage(before).user < 40_000 ? setTimeout(poll, 2) : ways[process.argv[2]]());
+	poll();
+});`,
 };
 
 it.each(["exit", "kill", "shutdown"])(
