@@ -41,6 +41,8 @@ const FURTHER = [
 const LOADER = "packages/macros/test/loader/**/*.test.ts";
 /** Only Node 20 runs the hooks in a thread, whose timing must not change what `explore()` does. */
 const EXPLORE_TWICE = "tests/simulation/explore-twice.test.ts";
+/** Node 20 aborts the process if a thread is terminated while it links a module. Node 24 does not, and would hide that. */
+const NATIVE_CALLS = "tests/e2e/calls/native-calls.test.ts";
 /** Tests of our own tools that start vitest or compilers. */
 const SLOW_HOUSE = "tests/house/slow/**/*.test.ts";
 /** Tests that listen on all interfaces, or try to. Whatever its directory, each runs in a network namespace of its own. */
@@ -108,7 +110,8 @@ const BY_DIRECTORY = [
 	{ ...under("e2e/actors"), last: true },
 	{ ...under("e2e/testing"), node: "own" },
 	{ ...under("release"), release: true },
-	under("e2e/calls"),
+	{ ...under("e2e/calls"), exclude: [NATIVE_CALLS] },
+	{ name: "native-calls", include: [NATIVE_CALLS], node: "both" },
 	under("e2e/channels"),
 	under("e2e/cluster"),
 	under("e2e/data"),
