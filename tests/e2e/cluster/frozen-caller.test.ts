@@ -40,12 +40,17 @@ it.each([
 	const on = (at: string) => program.place().withNodeSelector({ at });
 	const counts = () => on("callee").spawnFn(countsHere);
 	const { started, stopped } = await counts();
-	void on("caller").spawnFn(ancestor, { at: ["callee"] });
-	void on("caller").spawnFn(ancestor, { at: ["callee"], detached: [1] });
+	void on("caller")
+		.spawnFn(ancestor, { at: ["callee"] })
+		.outcome();
+	void on("caller")
+		.spawnFn(ancestor, { at: ["callee"], detached: [1] })
+		.outcome();
 	await expect.poll(counts).toEqual({ started: started + 2, stopped });
 	caller.child.kill("SIGSTOP");
 	// Here its silence ends the link after one second. By default it takes ten.
-	await expect.poll(counts, { timeout: 8_000 }).toEqual({ started: started + 2, stopped: stopped + 1 });
+	await expect(callee.place().onNode("caller").spawnFn(countsHere)).rejects.toThrow("sent nothing for 1000 ms");
+	await expect.poll(counts).toEqual({ started: started + 2, stopped: stopped + 1 });
 	expect(callee.nodes().map(({ name }) => name)).not.toContain("caller");
 	// The thread counts a task when its signal fires. The node counts it until its reply has arrived, which is later.
 	await expect.poll(() => callee.metrics().running).toBe(1);
