@@ -136,6 +136,29 @@ it("the run of a lost node is copied as waiting, and its next attempt has a grea
 	expect((await next.begin())!.token).toBeGreaterThan(first!.token);
 });
 
+it("a copied run with a priority is found by its key and starts, and new runs get tokens that the source never gave", async () => {
+	const memory = newMemory();
+	const [source, target] = [await open(memory), await open()];
+	await add(source, "ended");
+	const ended = await claimOne(await open(memory));
+	await ended.complete(bytes, false);
+	const id = await add(source, "urgent", { head: { function: "sell", key: "urgent", retries: 0, priority: 1 } });
+	await move(source, target);
+	expect(await target.findByKey("urgent")).toEqual([id]);
+	const run = await claimOne(target);
+	expect(run.id).toBe(id);
+	expect((await run.begin())!.token).toBeGreaterThan((await ended.begin())!.token);
+});
+
+it("a repeated move leaves a run that has continued in the target", async () => {
+	const [source, target] = [await open(), await open()];
+	const id = await add(source, "order");
+	await move(source, target);
+	await (await claimOne(target)).complete(bytes, false);
+	expect(await move(source, target)).toMatchObject({ written: 0, missing: 0, problems: [] });
+	expect((await target.find(id))!.status).toBe("completed");
+});
+
 it("another run with the same key in the target is reported and stays, and the same call counts as copied", async () => {
 	const [source, target] = [await open(), await open()];
 	for (const key of ["same", "other"]) await add(source, key);

@@ -267,6 +267,13 @@ export function scheduleCases(it: Declare): void {
 		expect(await world.status(id)).toBe("sleeping");
 	});
 
+	it("a schedule is refused while a run with its key is open, and that run stays", async (world) => {
+		const id = await world.add("report", { args: "once" });
+		await expect(world.add("report", { head: { cron: yearly(2) } })).rejects.toThrow("give the schedule another key");
+		expect(await world.store.count()).toMatchObject({ waiting: 1, sleeping: 0 });
+		expect(textOf((await world.expectNext(await world.node(), id)).args)).toBe("once");
+	});
+
 	it("a schedule replaces a failed run with its key, and a retry triggers it", async (world) => {
 		const node = await world.node();
 		const failed = await world.start(node, "report");

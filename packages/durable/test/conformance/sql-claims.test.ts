@@ -121,6 +121,27 @@ it("runs with and without a limit start in order if they share the slots", () =>
 		}
 	}));
 
+it("one exchange claims the highest priorities of all limits, and no more than the node takes", () =>
+	simulate(async (world) => {
+		for (const [key, priorities] of Object.entries({ a: [9, 7, 1], b: [8, 6], c: [2] }))
+			for (const priority of priorities)
+				await world.add(undefined, { head: { priority, limit: { key, concurrency: 9, per: 1_000 } } });
+		const node = await world.node({ slots: 4 });
+		await node.store.setDrained(false);
+		expect(node.claimed.map(({ head }) => head.priority)).toEqual([9, 8, 7, 6]);
+	}));
+
+it("a write sees the signal keys and the children that its own exchange has stored", () =>
+	simulate(async (world) => {
+		const { id } = await world.start(await world.node({ slots: 1 }));
+		await Promise.all(
+			[1, 2].map((byte) => world.store.signal(id, { name: "paid", bytes: Uint8Array.of(byte), key: "17" })),
+		);
+		expect((await world.store.signals(id, 0)).map(({ bytes }) => bytes[0])).toEqual([1]);
+		const [child] = await Promise.all([world.add(undefined, { head: { parent: id } }), world.store.cancel(id)]);
+		expect(await world.status(child)).toBe("cancelled");
+	}));
+
 it("retryStep refuses a run that a node has claimed meanwhile", () =>
 	simulate(async (world) => {
 		const attempt = await world.start(await world.node());

@@ -168,11 +168,12 @@ it.for(["succeeds", "is a conflict"] as const)(
 		far.on("data", (bytes) => received.push(bytes)).write(message);
 		const idle = "SELECT state_change::text FROM pg_stat_activity WHERE client_port = $1 AND state LIKE 'idle in%'";
 		const idleSince = async () => (await sql(idle, [far.localPort]))[0]?.state_change;
-		await vi.waitUntil(() => Buffer.concat(received).includes(READY));
+		await expect.poll(() => Buffer.concat(received).includes(READY)).toBe(true);
 		const response = Buffer.concat(received.splice(0));
 		near.pipe(far);
 		for (const at of [0, 1]) {
-			const before = await vi.waitUntil(idleSince);
+			await expect.poll(idleSince).toBeDefined();
+			const before = await idleSince();
 			clock.advance(RESPONSE_TIMEOUT_MS / 4);
 			near.write(response.subarray(at, at + 1));
 			await expect.poll(idleSince).not.toBe(before);
