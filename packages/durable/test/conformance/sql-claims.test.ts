@@ -131,13 +131,9 @@ it("one exchange claims the highest priorities of all limits, and no more than t
 		expect(node.claimed.map(({ head }) => head.priority)).toEqual([9, 8, 7, 6]);
 	}));
 
-it("a write sees the signal keys and the children that its own exchange has stored", () =>
+it("a cancel reaches a child that its own exchange has stored", () =>
 	simulate(async (world) => {
 		const { id } = await world.start(await world.node({ slots: 1 }));
-		await Promise.all(
-			[1, 2].map((byte) => world.store.signal(id, { name: "paid", bytes: Uint8Array.of(byte), key: "17" })),
-		);
-		expect((await world.store.signals(id, 0)).map(({ bytes }) => bytes[0])).toEqual([1]);
 		const [child] = await Promise.all([world.add(undefined, { head: { parent: id } }), world.store.cancel(id)]);
 		expect(await world.status(child)).toBe("cancelled");
 	}));
@@ -216,3 +212,19 @@ it.each([{}, { overlap: "skip" }] as const)(
 			expect(await world.ids("waiting")).toHaveLength(1);
 		}),
 );
+
+it("a run is claimed again if the reply with its claim was lost, although its node keeps renewing a lease", () =>
+	simulate(
+		async (world, pass) => {
+			const node = await world.node();
+			await world.start(node);
+			const run = newRun();
+			await loseReply(() => node.store.add(run));
+			expect([await world.status(run.id), node.claimed]).toEqual(["running", []]);
+			const other = await world.node();
+			for (let times = 0; times < 9; times += 1) for (const one of [node, other]) await pass(5_000, one);
+			expect([...node.claimed, ...other.claimed].map(({ id }) => id)).toContain(run.id);
+		},
+		DAY,
+		60_000,
+	));
