@@ -2,6 +2,7 @@ export { drainRuns } from "./drain-runs.js";
 export { durableCalls } from "./durable-calls.js";
 export { DurableService } from "./durable-service.js";
 export { changeRun, functionOf, hasLink, listRuns } from "./inspect-runs.js";
+export { isRefusal } from "./is-refusal.js";
 export { stepWatch } from "./journal/step-watch.js";
 export {
 	awaitedSignal,

@@ -1,5 +1,6 @@
 /** One exchange, inside a transaction of SQLite or PostgreSQL: new runs, other writes in their order, pruning, claims and the lease. */
 import { isSkeinError } from "@skein/kernel";
+import { isRefusal } from "../is-refusal.js";
 import { isRunId } from "../run-records.js";
 import { addRuns, idsOf } from "./add-runs.js";
 import { ATTEMPT_WRITES, type Attempt } from "./attempt-writes.js";
@@ -14,13 +15,6 @@ import { TRANSFER_WRITES } from "./whole-runs.js";
 
 /** The first value of each names the runs that are locked for it. */
 export const WRITES = { ...ATTEMPT_WRITES, ...CONTROL_WRITES, ...TRANSFER_WRITES };
-
-/** The errors with which a write refuses its request before it has changed anything. All others end the transaction. */
-const REFUSALS: ReadonlySet<string> = new Set([
-	"SKEIN_DURABLE_UNKNOWN",
-	"SKEIN_DURABLE_STEP",
-	"SKEIN_FUNCTION_OPTIONS",
-]);
 
 /** The runs that an exchange locks first, besides those of the inbox. */
 export const targetsOf = ({ requests }: Exchange): string[] => requests.flatMap(targetsOfRequest);
@@ -50,7 +44,8 @@ export async function runExchange(
 			const value: unknown = Reflect.apply(WRITES[operation as keyof typeof WRITES], undefined, [rows, ...values]);
 			replies.push({ number, value: value instanceof Promise ? await value : value });
 		} catch (error) {
-			if (!isSkeinError(error) || !REFUSALS.has(error.code)) throw error;
+			// Any other error ends the transaction.
+			if (!isRefusal(error)) throw error;
 			replies.push(replyOf(number, error));
 		}
 	}

@@ -1,11 +1,8 @@
 /** Retries one run for `skein durable`, and applies a command to all runs that match its filters. */
-import { type FoundRun, nameEffectsAfter, type RunStore, requireRun } from "@skein/durable/service";
+import { type FoundRun, isRefusal, nameEffectsAfter, type RunStore, requireRun } from "@skein/durable/service";
 import { isSkeinError, realDate } from "@skein/kernel";
 import { UsageError } from "./parse-flags.js";
 import { printError } from "./terminal.js";
-
-/** The codes with which a store refuses to change one run, because of that run's state or options. */
-const REFUSALS = ["SKEIN_DURABLE_UNKNOWN", "SKEIN_DURABLE_STEP", "SKEIN_FUNCTION_OPTIONS"] as const;
 
 /** A run that is refused does not keep the later ones from being changed. Returns how many were refused. */
 export async function changeEach(runs: readonly FoundRun[], change: (id: string) => Promise<unknown>): Promise<number> {
@@ -14,8 +11,8 @@ export async function changeEach(runs: readonly FoundRun[], change: (id: string)
 		try {
 			await change(id);
 		} catch (error) {
-			if (!(error instanceof UsageError || REFUSALS.some((code) => isSkeinError(error, code)))) throw error;
-			const { message } = error as Error;
+			if (!(error instanceof UsageError || isRefusal(error))) throw error;
+			const { message } = error;
 			printError(`skein: ${message.includes(id) ? message : `${id}: ${message}`}`);
 			refused += 1;
 		}
