@@ -27,7 +27,7 @@ import { BatchedStarts } from "./make-batches.js";
 import { callLimits } from "./message-limits.js";
 import { abandonTells, flushTells, reportDroppedTell } from "./pending-tells.js";
 import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
-import { confirmEnd, fenceSender, inheritFences, isFenced, liftFence } from "./sender-fences.js";
+import { afterRefusals, confirmEnd, fenceSender, inheritFences, isFenced, liftFence } from "./sender-fences.js";
 import { construct, runStartHooks } from "./start-hooks.js";
 import { MisreadState } from "./state/loaded-record.js";
 import { fieldsOf } from "./state/saved-fields.js";
@@ -121,9 +121,9 @@ function handleRequest(
 	}
 }
 
-function holds(task: RunningTask, [, id, isFromHost]: HeadOf<"holds">): boolean | number {
+function holds(task: RunningTask, [, id, isFromHost]: HeadOf<"holds">): boolean | Promise<boolean | number> {
 	const cell = cellsOn(task).get(id);
-	if (isFromHost !== true) return liftFence(task, id, isFromHost === false) ?? cell?.isOpen === true;
+	if (isFromHost !== true) return afterRefusals(liftFence(task, id, isFromHost === false) ?? cell?.isOpen === true);
 	// The host asks for a lookup, which then waits for the end of the actor.
 	if (cell?.isStopping === true) cell.onMissed();
 	return cell?.isOpen === true;

@@ -5,10 +5,12 @@
  *     actor. It asks that after its last message in flight, and then sends the refused ones again in order.
  * F2  a thread that replaces another refuses all messages of the senders that had messages or fences there (`CallerTable`). A sender that
  *     has read a response of the new thread has also read all those of the old one, and lifts that fence with `confirm`.
+ * F3  the response to `holds` follows all refusals. Those of a mailbox are rejected promises, so they leave only with the microtasks.
  *
  * A fence that the sender does not know of, for example after an aborted call, only makes it send one message twice. A call that a stopping
  * actor waits for passes the fence.
  */
+import { afterMicrotasks } from "@skein/kernel";
 import type { AddressedSpawns, RunningTask } from "@skein/runtime/seam";
 import type { ActorEntry } from "./actor-call.js";
 import { ByClock } from "./by-clock.js";
@@ -91,6 +93,10 @@ export function liftFence(request: RunningTask, actor: string, canConfirm: boole
 	if (!canConfirm) callers?.confirm(caller);
 	return callers?.isStale(caller) === true ? callers.predecessor : undefined;
 }
+
+/** Delays the response to a sender's `holds` (F3). */
+export const afterRefusals = <T>(response: T): Promise<T> =>
+	new Promise((resolve) => afterMicrotasks(() => resolve(response)));
 
 /** Does nothing if another thread has ended since. */
 export function confirmEnd({ host, callerOrigin }: RunningTask, thread: number): void {

@@ -3,6 +3,7 @@ import { type ActorEnd, type ActorRef, createRuntime, killActor, type Runtime, s
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import { AlwaysFailing, Hasty, Mortal, Phoenix } from "../fixtures/crashing.js";
+import { Paused } from "../fixtures/paused-thread.js";
 
 /** Returns the only end that a watcher gets. */
 async function endOf(ref: ActorRef<unknown>): Promise<ActorEnd> {
@@ -128,4 +129,19 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		expect(await neighbour.add(1)).toBe(1);
 		await stopActor(neighbour);
 	});
+});
+
+it("a call from the mailbox of a crashed actor stays ahead of later ones, although those are refused first", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 1 } });
+	const [victim, neighbour] = [runtime.place().spawnActor(Paused), runtime.place().spawnActor(Paused)];
+	// A thread gets several calls at once only if their methods are known to be short.
+	for (let calls = 0; calls < 100; calls += 1) await Promise.all([victim.add(0), neighbour.crashVictim()]);
+	await victim.becomeVictim();
+	const running = victim.endless().outcome();
+	const queued = victim.add(1);
+	// The messages of a caller arrive in order, so that call is now in the mailbox.
+	await neighbour.add(0);
+	const [, ...later] = [neighbour.crashVictim(), victim.add(1), victim.add(1)];
+	expect(await Promise.all([queued, ...later])).toEqual([1, 2, 3]);
+	expect(await running).toMatchObject({ status: "threw" });
 });
