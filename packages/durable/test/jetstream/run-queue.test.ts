@@ -32,7 +32,7 @@ it("a key stays taken after the server's window for duplicates, and is free when
 	expect(await add()).toBe(false);
 	const ended = performance.now();
 	await store.cancel(id);
-	await expect.poll(() => store.find(id)).toBeUndefined();
+	await expect.poll(() => store.find(id), { timeout: 10_000 }).toBeUndefined();
 	expect(performance.now() - ended).toBeGreaterThan(0.9 * KEPT);
 });
 

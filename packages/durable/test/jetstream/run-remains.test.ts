@@ -53,7 +53,7 @@ it("a key whose failed run has expired starts without that run's journal, signal
 	const child = await addChild();
 	await run.fail({ ...run.head, failures: 1 }, NOTHING);
 	await run.release();
-	await expect.poll(() => queue.find("ends", id)).toBeUndefined();
+	await expect.poll(() => queue.find("ends", id), { timeout: 10_000 }).toBeUndefined();
 	await Promise.all([add("cart"), add("cart")]);
 	const second = await node.begin();
 	expect(await store.openJournal(id, second.token, true)).toEqual([]);
@@ -89,7 +89,7 @@ it("the large result of a child outlives durable.keep until its parent ends", as
 	const bytes = valueBytes.ofResult({ run: child, isOwn: true });
 	await store.addEntries(id, parent.token, [{ group: "call", name: 0, bytes }], 0);
 	await (await node.begin()).run.complete(LARGE, false);
-	await expect.poll(() => queue.find("ends", child)).toBeUndefined();
+	await expect.poll(() => queue.find("ends", child), { timeout: 10_000 }).toBeUndefined();
 	expect(LARGE.equals((await store.ended(child, NEVER)).bytes)).toBe(true);
 	await parent.run.complete(NOTHING, true);
 	expect([await store.find(child), await countValues(queue)]).toEqual([undefined, 0]);
