@@ -54,10 +54,7 @@ export const CONTROL_WRITES = {
 		const row = rows.get(id);
 		if (row === undefined || !(isOpen(row) || row.state === STATE.failed)) return false;
 		if (row.state === STATE.running)
-			throw new SkeinError(
-				"SKEIN_DURABLE_STEP",
-				`${id} is running; a step can be retried only while the run is failed or sleeping`,
-			);
+			throw new SkeinError("SKEIN_DURABLE_STEP", `${id} is running; retry the step when its current attempt has ended`);
 		const entries = await rows.items.journal(row.seq);
 		const errors = entries.filter(({ group, name, failed }) => group === "step" && name === step && failed === true);
 		const [first] = errors;
