@@ -2,8 +2,9 @@
 import { type Clock, isSkeinError, SkeinError } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
-import { currentThreads, type PlacerOptions, withOptions } from "@skein/runtime/seam";
-import { type ActorEnd, type ActorEntry, type ActorExit, describeLastNode, learnClass } from "./actor-call.js";
+import { currentThreads, type PlacerOptions } from "@skein/runtime/seam";
+import { type ActorEnd, type ActorExit, describeLastNode, learnClass } from "./actor-call.js";
+import { chooseNode } from "./choose-node.js";
 import type { ActorAddress, HomeActor, StartHints } from "./home-actor.js";
 import { HomeSession } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
@@ -204,12 +205,9 @@ export class HomeInstances {
 		}
 		// The timeout is meant for calls. A node that responds late must not end the actor, so here it limits only the wait for capacity.
 		const { timeout = 0, ...where } = placement;
-		const by = withOptions(
-			this.#options.runtime.place(),
-			timeout === 0 ? where : { pendingTimeout: timeout, ...where },
-		);
+		const options = timeout === 0 ? where : { pendingTimeout: timeout, ...where };
 		try {
-			return (await by.spawnFn(entry.fn as ActorEntry, ["locate"])) as string;
+			return (await chooseNode(this.#options.runtime, entry, options)) as string;
 		} catch (error) {
 			if (isSkeinError(error, "SKEIN_PENDING_TIMEOUT") && timeout !== 0 && where.pendingTimeout === undefined)
 				throw new SkeinError("SKEIN_TASK_DEADLINE", error.message, { cause: error });

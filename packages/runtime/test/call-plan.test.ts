@@ -29,6 +29,7 @@ describe("the plan of a call", () => {
 			local: false,
 			logs: false,
 			background: false,
+			isPinned: false,
 			countsWaiting: false,
 			overrides: undefined,
 		});

@@ -142,6 +142,7 @@ describe("a node that becomes idle", () => {
 		["that exclude it", { exclude: ["b"] }],
 		["whose resources it lacks", { resources: { slots: 3 } }],
 		["that are packed", { spread: "pack" }],
+		["that are pinned", { isPinned: true }],
 	])("leaves calls %s where they are", async (_, options) => {
 		const calls = await queueOnA(3, options);
 		await pass(200);

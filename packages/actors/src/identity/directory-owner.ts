@@ -1,8 +1,9 @@
 /** The part of a node that owns a share of the directory. It decides where those actors are activated, and queries other nodes about them. */
 import { backoff, type Clock, isSkeinError, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { type AddressedSpawns, type PartitionGuard, type PlacerOptions, withOptions } from "@skein/runtime/seam";
-import { type ActorEntry, learnClass } from "../actor-call.js";
+import type { AddressedSpawns, PartitionGuard, PlacerOptions } from "@skein/runtime/seam";
+import { learnClass } from "../actor-call.js";
+import { chooseNode } from "../choose-node.js";
 import { type ActivationAddress, Directory, type Entry, type OwnerResponse } from "./directory.js";
 import type { EarlierTells } from "./earlier-tells.js";
 import { identityOf } from "./identity.js";
@@ -170,14 +171,11 @@ export class DirectoryOwner {
 
 	async #place(lookup: ActorLookup, placement: PlacerOptions): Promise<ActivationAddress> {
 		const { id, module } = lookup;
-		const { entry } = identityOf(id)!;
-		const { fn } = learnClass(entry, module);
+		const entry = learnClass(identityOf(id)!.entry, module);
 		const isOutdated = this.directory.watchSync();
 		for (let attempt = 1; ; attempt += 1) {
 			const exclude = [...this.#nodes.others(), ...(placement.exclude ?? [])];
-			const located = withOptions(this.#runtime.place(), { ...placement, exclude }).spawnFn(fn as ActorEntry, [
-				"locate",
-			]);
+			const located = chooseNode(this.#runtime, entry, { ...placement, exclude });
 			const { status } = await this.#choice.waitForNode(lookup, located);
 			// No code of the actor has run on a node that was lost meanwhile.
 			if (status === "lost" && attempt < MAX_ATTEMPTS) continue;

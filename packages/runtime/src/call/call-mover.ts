@@ -51,7 +51,7 @@ export class CallMover {
 		// Their nodes were chosen for more than a free thread, or hold devices for them.
 		const { node, strategy } = plan.request;
 		if (node !== undefined || strategy === "pack" || strategy === "locality") return false;
-		if (plan.gang || plan.looks || plan.amounts?.gpu !== undefined) return false;
+		if (plan.isPinned || plan.gang || plan.looks || plan.amounts?.gpu !== undefined) return false;
 		// Nodes before 0.4.0 do not acknowledge a withdrawal.
 		return state !== "remote" || call.window!.peer.suspended !== undefined;
 	}

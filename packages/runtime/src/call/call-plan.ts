@@ -45,6 +45,8 @@ export interface CallPlan {
 	readonly looks: boolean;
 	/** Whether the call is placed together with others. */
 	readonly gang: boolean;
+	/** @internal Whether the call must not move to an idle node. */
+	readonly isPinned: boolean;
 	/** In milliseconds. 0 if there is no limit. */
 	readonly timeout: number;
 	/** How many milliseconds the task may run. 0 if there is no limit. */
@@ -75,7 +77,7 @@ export function compilePlan(entry: RegisteredFunction, ...layers: readonly (Plan
 	for (const layer of layers) if (layer !== undefined) checkOptionValues(entry.id, optionsOf(layer));
 	const merged = mergeOptions([entry.options, ...layers]);
 	const { local = false, gang = false, logs = false, background = false, countsWaiting = false, ...rest } = merged;
-	const { fence: _, oneWay: _oneWay, node, exclude, data, resources = {}, ...options } = rest;
+	const { fence: _, oneWay: _oneWay, isPinned = false, node, exclude, data, resources = {}, ...options } = rest;
 	const overrides = mergeOptions(layers);
 	if (Object.keys(overrides).length > 0) checkOptions(entry.id, options);
 	const amounts = amountsOf(entry.id, resources);
@@ -98,6 +100,7 @@ export function compilePlan(entry: RegisteredFunction, ...layers: readonly (Plan
 		booking: bookingOf(request, claim),
 		looks: dependsOnRunningCalls(request),
 		gang,
+		isPinned,
 		timeout: time("timeout") ?? 0,
 		runTimeout,
 		countsWaiting,
@@ -171,6 +174,7 @@ function optionsOf(overrides: PlanOverrides): DistributedOptions {
 	const {
 		local: _,
 		gang: _gang,
+		isPinned: _isPinned,
 		logs: _logs,
 		background: _background,
 		countsWaiting: _countsWaiting,

@@ -15,6 +15,8 @@ export interface PlanOverrides extends DistributedOptions {
 	readonly exclude?: readonly string[];
 	/** The call is placed together with others. */
 	readonly gang?: boolean;
+	/** @internal The call waits on the node that the scheduler has chosen, even if another becomes idle. */
+	readonly isPinned?: boolean;
 	/** Which attempt at a durable run the call is. */
 	readonly fence?: Fence;
 	/** The caller wants what the task logs. */
