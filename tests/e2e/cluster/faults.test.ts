@@ -59,7 +59,10 @@ describe("kill -9 of a node", () => {
 	});
 
 	it("retries the calls of an idempotent function elsewhere", async () => {
-		const gate = createGate();
+		const [begun, gate] = [createGate(), createGate()];
+		// If the other node were idle, all calls could move there before one has begun.
+		const blocking = program!.place().onNode("b").spawnFn(blockUntil, begun.file, gate.file);
+		await expect.poll(() => existsSync(begun.file)).toBe(true);
 		const handles = Array.from({ length: 40 }, () =>
 			program!.place().withRetries(3).spawnFn(stoppableUntil, gate.file),
 		);
@@ -67,6 +70,7 @@ describe("kill -9 of a node", () => {
 		await program!.place().onNode("a").spawnFn(whereAmI);
 		await nodes[0]!.kill();
 		gate.open();
+		await blocking;
 		const values = await Promise.all(handles);
 		expect(values.map(({ node }) => node)).toEqual(handles.map(() => "b"));
 		expect(program!.metrics().retried).toBeGreaterThan(0);
