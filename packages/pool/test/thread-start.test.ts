@@ -1,11 +1,12 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { setEnvironmentData } from "node:worker_threads";
 import { FrameKind, isSkeinError } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ChannelSupervisor } from "../src/host/channel-supervisor.js";
-import { startPool } from "./fixtures/start-pool.js";
+import { startPool, type TestPool } from "./fixtures/start-pool.js";
 
 describe("a thread", () => {
 	it("that is ended while its modules are loaded ends nothing else", async () => {
@@ -32,6 +33,22 @@ describe("a thread", () => {
 		await using pool = startPool(2);
 		const { value } = await pool.call("add", 1, 2).reply;
 		expect((value as Error).message).toContain("/nowhere/preload.cjs");
+	});
+
+	function startShortLived(exits: number): TestPool {
+		setEnvironmentData("exits", new Int32Array(new SharedArrayBuffer(4)).fill(exits));
+		return startPool(1, { entry: new URL("./fixtures/short-lived-entry.mjs", import.meta.url) });
+	}
+
+	it("that exits before its start is reported has started, so the queued calls do not fail (H2)", async () => {
+		await using pool = startShortLived(5);
+		expect((await pool.call("add", 1, 2).reply).value).toBe(3);
+	});
+
+	it("that exits before its start is reported names its exit code like any other", async () => {
+		await using pool = startShortLived(100);
+		const { value } = await pool.call("add", 1, 2).reply;
+		expect((value as Error).message).toContain("the thread exited with code 7");
 	});
 
 	it("that was replaced may finish draining after no other one could be started", async () => {

@@ -122,6 +122,8 @@ export function createThreadHost<L extends HostedChannel>(
 	};
 }
 
+const exitError = (code: number | string): Error => new Error(`the thread exited with code ${code}`);
+
 function startThreads<L extends HostedChannel>(
 	options: ThreadHostOptions,
 	owner: ThreadHostOwner<L>,
@@ -210,15 +212,18 @@ function startThreads<L extends HostedChannel>(
 		const transferList = [opening.port, disposal.end.port, ...(program === undefined ? [] : [program.input])];
 		const task = new AbortController();
 		queued.add(task);
-		piscina.run({ ...opening, [QUEUE_OPTIONS]: task }, { transferList, signal: task.signal }).then(
+		// A call may end the thread before piscina has read its response. That is no failure to start.
+		const isOpen = new Int32Array(new SharedArrayBuffer(4));
+		piscina.run({ ...opening, isOpen, [QUEUE_OPTIONS]: task }, { transferList, signal: task.signal }).then(
 			(threadId: number) => {
 				failures = 0;
 				watch(threadId, channel, ended);
 			},
 			(error: Error) => {
-				failures += 1;
+				failures = Atomics.load(isOpen, 0) === 1 ? 0 : failures + 1;
 				queued.delete(task);
-				ended(task.signal.reason ?? error);
+				const code = /^worker exited with code: (\d+)$/.exec(error.message)?.[1];
+				ended(task.signal.reason ?? (code === undefined ? error : exitError(code)));
 			},
 		);
 	};
@@ -242,7 +247,7 @@ function startThreads<L extends HostedChannel>(
 		});
 		worker.once("exit", (code: number) => {
 			openedIds.delete(threadId);
-			ended(cause ?? new Error(`the thread exited with code ${code}`));
+			ended(cause ?? exitError(code));
 		});
 	};
 

@@ -26,9 +26,11 @@ entry.then(
 );
 
 /** A thread that cannot open its channel ends, whatever the reason, because piscina replaces only threads that end. */
-exports.openWorkerChannel = async (opening: unknown): Promise<number> => {
+exports.openWorkerChannel = async (opening: { readonly isOpen: Int32Array }): Promise<number> => {
 	try {
-		return (await entry).openWorkerChannel(opening);
+		const threadId = (await entry).openWorkerChannel(opening);
+		Atomics.store(opening.isOpen, 0, 1);
+		return threadId;
 	} catch (error) {
 		queueMicrotask(() => {
 			throw error;
