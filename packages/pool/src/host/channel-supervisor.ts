@@ -7,15 +7,10 @@ import type { PreloadReply } from "../channel-messages.js";
 import { type ChannelFailures, takeUnstarted, whyEnded } from "./channel-failures.js";
 import { DrainingChannels } from "./draining-channels.js";
 import type { OpenCalls } from "./open-calls.js";
+import { createThreadHost } from "./piscina-host.js";
 import type { QueuedCalls } from "./queued-calls.js";
 import { NO_QUOTA, type RecycleLimits, Recycler } from "./recycler.js";
-import {
-	createOwnThread,
-	createThreadHost,
-	type ThreadHost,
-	type ThreadHostOptions,
-	type ThreadHostOwner,
-} from "./thread-host.js";
+import { createOwnThread, type ThreadHost, type ThreadHostOptions, type ThreadHostOwner } from "./thread-host.js";
 import { WarmUp } from "./warm-up.js";
 import type { WorkerChannel } from "./worker-channel.js";
 

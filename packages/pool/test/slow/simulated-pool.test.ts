@@ -53,7 +53,7 @@ vi.mock("../../src/ring/ring-writer.js", async (original) => {
 		},
 	};
 });
-vi.mock("../../src/host/thread-host.js", () => ({
+vi.mock("../../src/host/piscina-host.js", () => ({
 	createThreadHost: (...args: Parameters<ReturnType<typeof currentWorld>["open"]>) => currentWorld().open(...args),
 }));
 
