@@ -15,7 +15,15 @@
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
-import { allowThreadOutput, endThreads, findCompileCache, platform, realClock, wait } from "@skein/kernel";
+import {
+	allowThreadOutput,
+	endThreads,
+	errorMessage,
+	findCompileCache,
+	platform,
+	realClock,
+	wait,
+} from "@skein/kernel";
 import type { Piscina } from "piscina";
 import { connectHostPort, deliverToHostPort } from "../bun-port.js";
 import { type ChannelOpening, LEAVES } from "../channel-messages.js";
@@ -159,7 +167,7 @@ function startThreads<L extends HostedChannel>(
 			(error: Error) => {
 				failures = Atomics.load(isOpen, 0) === 1 ? 0 : failures + 1;
 				queued.delete(task);
-				const code = /^worker exited with code: (\d+)$/.exec(error.message)?.[1];
+				const code = /^worker exited with code: (\d+)$/.exec(errorMessage(error))?.[1];
 				ended(task.signal.reason ?? (code === undefined ? error : exitError(code)));
 			},
 		);
