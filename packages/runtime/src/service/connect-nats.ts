@@ -3,7 +3,7 @@
  * and does not reconnect. It closes if it goes silent.
  */
 import type { NatsConnection } from "@nats-io/transport-node";
-import { realClock, wait } from "@skein/kernel";
+import { type Clock, realClock, wait } from "@skein/kernel";
 import type { NatsConnectOptions } from "./open-nats.js";
 
 /** Rejects with SKEIN_TRANSPORT_UNREACHABLE, _DENIED, or SKEIN_CONFIG_LOAD for a file that cannot be read. */
@@ -55,20 +55,44 @@ export async function createShared<T>(create: () => Promise<T>): Promise<T> {
 }
 
 const REPLICAS = 3;
-/** The server's error codes if it has fewer peers than replicas are wanted, or none. */
-const TOO_FEW_PEERS: readonly unknown[] = [10_005, 10_074];
+/** The server's error code if it knows fewer peers than replicas are wanted. That can be for a moment, as after an election. */
+const TOO_FEW_PEERS = 10_005;
+/** The server's error code if its JetStream is not clustered. */
+const NOT_CLUSTERED = 10_074;
+/** The connections whose cluster lacked peers until the last retry. Their other streams do not wait again. */
+const toSmallCluster = new WeakSet<NatsConnection>();
 
 /** Calls `create` with three replicas if the server belongs to a cluster that can keep them, or else with one. */
-export async function replicated<T>({ info }: NatsConnection, create: (copies: number) => Promise<T>): Promise<T> {
+export async function replicated<T>(
+	connection: NatsConnection,
+	create: (copies: number) => Promise<T>,
+	clock: Clock = realClock,
+): Promise<T> {
 	const createWith = (copies: number): Promise<T> => createShared(() => create(copies));
+	const { info } = connection;
 	if (info?.cluster === undefined) return createWith(1);
 	warnOfOld(info.version);
-	try {
-		return await createWith(REPLICAS);
-	} catch (error) {
-		if (isFromJetStream(error) && TOO_FEW_PEERS.includes(error.code)) return createWith(1);
-		throw error;
+	for (let delayMs = 2; ; delayMs *= 2) {
+		try {
+			return await createWith(REPLICAS);
+		} catch (error) {
+			const code = isFromJetStream(error) ? error.code : undefined;
+			if (code === NOT_CLUSTERED) return createWith(1);
+			if (code !== TOO_FEW_PEERS) throw error;
+		}
+		if (delayMs > MAX_DELAY_MS || toSmallCluster.has(connection)) break;
+		await wait(clock, delayMs);
 	}
+	if (!toSmallCluster.has(connection)) warnOfOneReplica(info.cluster);
+	toSmallCluster.add(connection);
+	return createWith(1);
+}
+
+function warnOfOneReplica(cluster: string): void {
+	const what = `the NATS cluster ${cluster} has fewer than three available servers, so new streams get one replica`;
+	process.emitWarning(`${what}; raise that later with \`nats stream edit <name> --replicas 3\``, {
+		type: "SkeinWarning",
+	});
 }
 
 let hasWarned = false;
