@@ -3,15 +3,17 @@ import { createHash } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { setImmediate } from "node:timers/promises";
 import { vector, type WhenFull } from "@skein/channels";
-import { afterEach, expect, it } from "vitest";
+import { afterEach, expect, it, onTestFinished } from "vitest";
 import { Datagrams } from "../src/datagram/datagrams.js";
 import { messageStart } from "../src/ring/ring-memory.js";
 
 const GROUP = "239.7.5.1";
 const SECRET = "the secret of these numbers";
 const opened: Datagrams[] = [];
-afterEach(() => {
-	for (const one of opened.splice(0)) one.close();
+// A channel repeats its close datagram for a while, and Linux may give its port to the next test's sockets, too.
+afterEach(async () => {
+	for (const one of opened) one.close();
+	await Promise.all(opened.splice(0).map(({ sent }) => sent));
 });
 
 async function open(port: number, length = 1, secret?: string, whenFull: WhenFull = "wait"): Promise<Datagrams> {
@@ -72,6 +74,7 @@ it("ignores what is repeated, and counts what is missing", async () => {
 	const friend = await open(numbers.port);
 	const recorded: Buffer[] = [];
 	const recorder = createSocket({ type: "udp4", reuseAddr: true }).on("message", (one) => recorded.push(one));
+	onTestFinished(() => void recorder.close());
 	await new Promise<void>((resolve) => recorder.bind(numbers.port, resolve));
 	recorder.addMembership(GROUP, "127.0.0.1");
 	recorder.setMulticastInterface("127.0.0.1");
@@ -85,7 +88,6 @@ it("ignores what is repeated, and counts what is missing", async () => {
 	for (const one of [first!, Buffer.of(1, 2, 3), later]) recorder.send(one, numbers.port, GROUP);
 	await expect.poll(() => take(numbers)).toBe(5);
 	expect(numbers.from.dropped).toBe(3);
-	recorder.close();
 });
 
 it("receives messages in order, and counts those that were lost", async () => {
