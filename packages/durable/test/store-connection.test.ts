@@ -1,18 +1,13 @@
 // Tests requests to the server while it cannot be reached.
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import { ClosedConnectionError, RequestError, TimeoutError } from "@nats-io/transport-node";
 import { SkeinError } from "@skein/kernel";
-import { createSeededRandom, createVirtualClock } from "@skein/testkit";
+import { createSeededRandom, createVirtualClock, freePort } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
 import type { RunStore } from "../src/run-store.js";
 import { StoreConnection } from "../src/store-connection.js";
 
-// Nobody listens at this port any more.
-const listener = createServer().listen(0, "127.0.0.1");
-await once(listener, "listening");
-const { port } = listener.address() as AddressInfo;
-await once(listener.close(), "close");
+// Nobody listens at this port.
+const port = await freePort();
 const away = new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", `cannot reach nats://127.0.0.1:${port}`);
 
 function start() {

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePort } from "@skein/testkit";
 import { createRuntime } from "skein";
 import { afterAll, expect, it, onTestFinished, vi } from "vitest";
 import { barriersOn, CHROMIUM, closeBrowser, openPage, TIMEOUT_MS, wrong } from "../../support/open-page.js";
@@ -25,7 +26,7 @@ it("leads from an overload, a lost node and a mistake to a single call", async (
 	const config = { pool: { threads: 0 }, discovery: { static: [a.address, b.address] } };
 	// The calls are made by another program than the one whose dashboard is open.
 	const program = await createRuntime({ ...config, node: { name: "program" }, showArguments: true });
-	const port = 20_000 + (process.pid % 10_000);
+	const port = await freePort();
 	const day = `.skein/figures-${port}.jsonl`;
 	mkdirSync(".skein", { recursive: true });
 	const counted = {

@@ -2,9 +2,9 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePort } from "@skein/testkit";
 import { actor, actorOf, actorState, createRuntime, currentActor, type Runtime, tell } from "skein";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { add, throwText } from "../fixtures/functions.js";
@@ -92,7 +92,7 @@ it("scrapes a node and reports how often and how long functions ran, and all tha
 		scrape_configs: [{ job_name: "skein", scrape_interval: "1s", static_configs: [{ targets: [control] }] }],
 	};
 	writeFileSync(join(folder, "prometheus.yml"), JSON.stringify(config));
-	const address = `127.0.0.1:${await findPort()}`;
+	const address = `127.0.0.1:${await freePort()}`;
 	const files = [`--config.file=${join(folder, "prometheus.yml")}`, `--storage.tsdb.path=${join(folder, "data")}`];
 	const server = spawn(PROMETHEUS, [...files, `--web.listen-address=${address}`, "--log.level=error"], {
 		stdio: "inherit",
@@ -144,20 +144,3 @@ it("counts activations, saves, reminders and mailboxes", async () => {
 		await shows({ activations_total: 2, activation_failures_total: 1 });
 	});
 });
-
-/**
- * Returns a port below those that the operating system gives to connections, so that no connection takes it before the server
- * does.
- */
-async function findPort(): Promise<number> {
-	const port = 20_000 + Math.floor(Math.random() * 10_000);
-	const probe = createServer().listen(port, "127.0.0.1");
-	const isFree = await Promise.race([
-		once(probe, "listening").then(() => true),
-		once(probe, "error").then(() => false),
-	]);
-	if (!isFree) return findPort();
-	probe.close();
-	await once(probe, "close");
-	return port;
-}

@@ -1,22 +1,11 @@
-import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "@nats-io/transport-node";
-import { type NatsServer, startNatsCluster, startNatsServer } from "@skein/testkit";
+import { freePort, type NatsServer, startNatsCluster, startNatsServer } from "@skein/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import { createCertificates } from "../support/certificates.js";
 import { callFrame, createPair, listenTo, until } from "../support/nodes.js";
-
-async function findPort(): Promise<number> {
-	const server = createServer().listen(0, "127.0.0.1");
-	await once(server, "listening");
-	const { port } = server.address() as AddressInfo;
-	server.close();
-	await once(server, "close");
-	return port;
-}
 
 it("a link continues through a server that joined later, whose certificate is for the name that the user gave", async ({
 	skip,
@@ -26,7 +15,7 @@ it("a link continues through a server that joined later, whose certificate is fo
 	const made = createCertificates(folder, "DNS:localhost");
 	if (made !== undefined) skip(made);
 	const file = (name: string) => join(folder, name);
-	const [firstPort, secondPort] = [await findPort(), await findPort()];
+	const [firstPort, secondPort] = [await freePort(), await freePort()];
 	// The servers have JetStream, which needs a route to another server from the beginning.
 	const start = (name: string, port: number, other: number) =>
 		startNatsServer({
