@@ -3,7 +3,7 @@
  * and does not reconnect. It closes if it goes silent.
  */
 import type { NatsConnection } from "@nats-io/transport-node";
-import { type Clock, realClock, wait } from "@skein/kernel";
+import { backoff, type Clock, realClock, wait } from "@skein/kernel";
 import type { NatsConnectOptions } from "./open-nats.js";
 
 /** Rejects with SKEIN_TRANSPORT_UNREACHABLE, _DENIED, or SKEIN_CONFIG_LOAD for a file that cannot be read. */
@@ -19,21 +19,22 @@ const WRONG_REVISION = 10_071;
 
 /** The code of a cluster, from version 2.11 on, while its servers have not yet agreed on an earlier write of the subject. */
 const UNDECIDED = 10_164;
-/** The backoff doubles up to this, so the delays are about 4 s in total. */
-const MAX_DELAY_MS = 2_048;
+/** Their delays are about 4 s in total. */
+const MAX_RETRIES = 11;
+const delayOf = (retry: number): number => backoff(retry, 2, 2_048);
 
 /** Makes a write that expects a revision. Undefined if another record was stored in the meantime. */
 export async function unlessOtherWrote<T>(write: () => Promise<T>): Promise<T | undefined> {
-	for (let delayMs = 2; ; delayMs *= 2) {
+	for (let retry = 0; ; retry += 1) {
 		try {
 			return await write();
 		} catch (error) {
 			if (!isFromJetStream(error)) throw error;
 			if (error.code === WRONG_REVISION) return undefined;
 			// The earlier write may still fail, or be the one that this write follows.
-			if (error.code !== UNDECIDED || delayMs > MAX_DELAY_MS) throw error;
+			if (error.code !== UNDECIDED || retry === MAX_RETRIES) throw error;
 		}
-		await wait(realClock, delayMs);
+		await wait(realClock, delayOf(retry));
 	}
 }
 
@@ -72,7 +73,7 @@ export async function replicated<T>(
 	const { info } = connection;
 	if (info?.cluster === undefined) return createWith(1);
 	warnOfOld(info.version);
-	for (let delayMs = 2; ; delayMs *= 2) {
+	for (let retry = 0; ; retry += 1) {
 		try {
 			return await createWith(REPLICAS);
 		} catch (error) {
@@ -80,8 +81,8 @@ export async function replicated<T>(
 			if (code === NOT_CLUSTERED) return createWith(1);
 			if (code !== TOO_FEW_PEERS) throw error;
 		}
-		if (delayMs > MAX_DELAY_MS || toSmallCluster.has(connection)) break;
-		await wait(clock, delayMs);
+		if (retry === MAX_RETRIES || toSmallCluster.has(connection)) break;
+		await wait(clock, delayOf(retry));
 	}
 	if (!toSmallCluster.has(connection)) warnOfOneReplica(info.cluster);
 	toSmallCluster.add(connection);
