@@ -198,6 +198,9 @@ export const endedHead = ({
 export const isReplaced = (head: Pick<RunHead, "generation">, generation: number | undefined): boolean =>
 	generation !== undefined && head.generation !== undefined && head.generation !== generation;
 
+export const stillRunning = (id: string): SkeinError =>
+	new SkeinError("SKEIN_DURABLE_STEP", `${id} is running; retry the step when its current attempt has ended`);
+
 export const unknownRun = (id: string): SkeinError =>
 	new SkeinError(
 		"SKEIN_DURABLE_UNKNOWN",

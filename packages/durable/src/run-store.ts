@@ -45,7 +45,10 @@ export interface RunStore {
 	 * @throws SKEIN_DURABLE_UNKNOWN for other runs, SKEIN_FUNCTION_OPTIONS if a schedule's `overlap` forbids another run
 	 */
 	retry(id: string, at?: number, request?: object): Promise<void>;
-	/** Removes the errors of a step, so that it runs again. Returns false if it has none, or if the run cannot continue. */
+	/**
+	 * Removes the errors of a step, so that it runs again. Returns false if it has none, or if the run cannot continue.
+	 * @throws SKEIN_DURABLE_STEP if the run is running
+	 */
 	retryStep(id: string, step: string): Promise<boolean>;
 	/** While the queue is drained, no node claims a run. */
 	setDrained(isDrained: boolean): Promise<void>;

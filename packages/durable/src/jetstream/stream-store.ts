@@ -2,7 +2,7 @@
 import { realRandom } from "@skein/kernel";
 import type { JournalEntry, NewEntry } from "../journal/stored-journal.js";
 import { withCallId } from "../request-ids.js";
-import { isRunId, unknownRun } from "../run-records.js";
+import { isRunId, stillRunning, unknownRun } from "../run-records.js";
 import type * as Contract from "../run-store.js";
 import type { RunTransfer } from "../whole-run.js";
 import { addRun } from "./add-run.js";
@@ -93,6 +93,7 @@ export class StreamStore implements Contract.RunStore {
 	}
 
 	async retryStep(id: string, step: string): Promise<boolean> {
+		if ((await this.find(id))?.status === "running") throw stillRunning(id);
 		return isRunId(id) && storedJournal.tryStepAgain(this.queue, id, step);
 	}
 

@@ -2,7 +2,7 @@
 
 import { SkeinError } from "@skein/kernel";
 import { callsOf, NOTHING, staleTimers } from "../journal/stored-journal.js";
-import { CANCEL_SIGNAL, unknownRun } from "../run-records.js";
+import { CANCEL_SIGNAL, stillRunning, unknownRun } from "../run-records.js";
 import type { NewSignal } from "../run-store.js";
 import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
 import { trigger } from "./schedules.js";
@@ -53,8 +53,7 @@ export const CONTROL_WRITES = {
 	async retryStep(rows: RunRows, { id }: Target, step: string): Promise<boolean> {
 		const row = rows.get(id);
 		if (row === undefined || !(isOpen(row) || row.state === STATE.failed)) return false;
-		if (row.state === STATE.running)
-			throw new SkeinError("SKEIN_DURABLE_STEP", `${id} is running; retry the step when its current attempt has ended`);
+		if (row.state === STATE.running) throw stillRunning(id);
 		const entries = await rows.items.journal(row.seq);
 		const errors = entries.filter(({ group, name, failed }) => group === "step" && name === step && failed === true);
 		const [first] = errors;

@@ -113,6 +113,13 @@ export function controlCases(it: Declare): void {
 		expect(await world.store.retryStep(NO_RUN, "send")).toBe(false);
 	});
 
+	it("retryStep refuses a running run, and keeps its errors", async (world) => {
+		const attempt = await world.start(await world.node());
+		await attempt.write({ group: "step", name: "send", failed: true });
+		await expect(world.store.retryStep(attempt.id, "send")).rejects.toMatchObject({ code: "SKEIN_DURABLE_STEP" });
+		expect((await world.store.history(attempt.id))!.journal).toMatchObject([{ name: "send", failed: true }]);
+	});
+
 	it("retryStep refuses a run that was dismissed, because no retry can follow", async (world) => {
 		const attempt = await world.start(await world.node());
 		await attempt.write({ group: "step", name: "send", failed: true });

@@ -138,13 +138,6 @@ it("a cancel reaches a child that its own exchange has stored", () =>
 		expect(await world.status(child)).toBe("cancelled");
 	}));
 
-it("retryStep refuses a run that a node has claimed meanwhile", () =>
-	simulate(async (world) => {
-		const attempt = await world.start(await world.node());
-		await attempt.write({ group: "step", name: "send", failed: true });
-		await expect(world.store.retryStep(attempt.id, "send")).rejects.toMatchObject({ code: "SKEIN_DURABLE_STEP" });
-	}));
-
 it("a run that is given back keeps its place and has not begun, unless it was cancelled meanwhile", () =>
 	simulate(async (world, pass) => {
 		const node = await world.node({ slots: 2 });

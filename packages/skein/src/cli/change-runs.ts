@@ -36,8 +36,6 @@ export async function retryRun(store: RunStore, id: string, step: string | undef
 }
 
 async function removeStepErrors(store: RunStore, id: string, step: string): Promise<void> {
-	if ((await requireRun(store, id)).status === "running")
-		throw new UsageError(`${id} is running; retry the step when its current attempt has ended`);
 	const effects = nameEffectsAfter((await store.history(id))?.journal ?? [], step);
 	if (!(await store.retryStep(id, step)))
 		throw new UsageError(`${id} has no failed step ${JSON.stringify(step)}, or has completed or been cancelled`);
