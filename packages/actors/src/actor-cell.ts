@@ -26,6 +26,7 @@ import type { IdleWatch } from "./identity/idle-watch.js";
 import { classLimits } from "./message-limits.js";
 import { replaceOrWarn } from "./overdue-message.js";
 import { fenceSender } from "./sender-fences.js";
+import { isExempted } from "./store-waits.js";
 import { type ActorMethod, type PendingActivation, Turn } from "./turn.js";
 
 export type { ActorMethod };
@@ -268,9 +269,11 @@ export class ActorCell {
 		if (deadlock !== undefined) throw deadlock;
 		this.#mailbox ??= new Mailbox(this.stay.queuedTells);
 		const { mailbox } = classLimits(this.of);
+		const { size, exempt } = this.#mailbox;
+		const isExempt = isExempted(this.#running!, exempt);
 		// Timers and moves must work under any load, and each of them queues only one message.
-		if (this.#mailbox.size >= mailbox && method !== undefined) throw mailboxFull(this, mailbox);
-		const response = this.#mailbox.push(message);
+		if (size - exempt >= mailbox && method !== undefined && !isExempt) throw mailboxFull(this, mailbox);
+		const response = this.#mailbox.push(isExempt ? { ...message, isExempt } : message);
 		if (this.#isOverdue) this.#handleOverdue();
 		return response;
 	}

@@ -9,6 +9,8 @@ export interface Message<T> {
 	readonly args: unknown[];
 	/** True if it bypasses the mailbox, and is queued only because there is no instance yet. */
 	readonly isConcurrent?: boolean;
+	/** @internal True if it does not count toward the limit of the mailbox (store-waits.ts). */
+	readonly isExempt?: boolean;
 }
 
 interface QueuedMessage<M> {
@@ -22,6 +24,8 @@ export class Mailbox<M extends Message<{ readonly isTell: boolean }>> {
 	readonly #messages = new LinkedQueue<QueuedMessage<M>>();
 	readonly #onEmpty: (() => void)[] = [];
 	readonly #tells: Int32Array | undefined;
+	/** @internal How many of its messages are exempt from the limit. */
+	exempt = 0;
 
 	/** @param tells counts the queued tells of all mailboxes of the session */
 	constructor(tells: Int32Array | undefined) {
@@ -81,7 +85,8 @@ export class Mailbox<M extends Message<{ readonly isTell: boolean }>> {
 		}
 	}
 
-	#count({ turn }: M, change: 1 | -1): void {
+	#count({ turn, isExempt }: M, change: 1 | -1): void {
+		if (isExempt === true) this.exempt += change;
 		if (turn.isTell && this.#tells !== undefined) this.#tells[0]! += change;
 	}
 }

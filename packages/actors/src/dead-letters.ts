@@ -63,7 +63,7 @@ export class DeadLetters {
 		this.#endInterval();
 		if (this.#atStop)
 			warn(
-				`${this.#atStop} of the tells and topic values on this node were dropped while it was shutting down: its actors did not handle them within the grace period, or no node was left for the receivers`,
+				`${this.#atStop} of the tells and topic values on this node were dropped while it was shutting down: its actors did not handle them within the grace period, a mailbox was full, or no node was left for the receivers`,
 			);
 	}
 

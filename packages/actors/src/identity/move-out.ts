@@ -17,6 +17,7 @@ import { type ActorCell, ActorTurn } from "../actor-cell.js";
 import { cellsOn } from "../describe-cells.js";
 import { disposerOf } from "../dispose-actor.js";
 import { fieldsOf } from "../state/saved-fields.js";
+import { waitForStore } from "../store-waits.js";
 import { endSubscriptions, hasSubscriptions, parkSubscriptions } from "../topics/actor-readers.js";
 import { identityOf } from "./identity.js";
 
@@ -98,7 +99,7 @@ export class Evacuation {
 		let ended: Promise<void> | undefined;
 		const saveAndStop = async (): Promise<void> => {
 			const now = turn.cell;
-			await fieldsOf(now)?.saveChanges();
+			await waitForStore(turn, fieldsOf(now)?.saveChanges());
 			if (!canEnd(now)) return;
 			const drain = now.queuedTells > 0;
 			// A reentrant method or a stream may have run from start to end during the save.

@@ -12,6 +12,7 @@ import type { ActorMethod, ActorTurn } from "../actor-cell.js";
 import { describeActor } from "../cell-errors.js";
 import { runWithin, toPromise } from "../message-limits.js";
 import { fieldsOf } from "../state/saved-fields.js";
+import { waitForStore } from "../store-waits.js";
 import { expireConfirmation, findRevalidation, type Revalidation, revalidations } from "./revalidation.js";
 
 const WARNING_INTERVAL_MS = 60_000;
@@ -49,7 +50,7 @@ async function check(turn: ActorTurn, revalidation: Revalidation, limit: number)
 	const { cell } = turn;
 	const task = findCurrentTask()!;
 	const [{ arrived }, startedAt] = [revalidation, task.clock.now()];
-	const isCurrent = await compare(turn, limit);
+	const isCurrent = await waitForStore(turn, compare(turn, limit));
 	if (isCurrent === false) {
 		void cell.stop(false, task);
 		throw cell.gone(task);

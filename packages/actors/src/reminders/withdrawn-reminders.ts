@@ -3,6 +3,7 @@ import { isSkeinError, SkeinError } from "@skein/kernel";
 import { callHere } from "@skein/runtime/seam";
 import type { CallChain } from "../actor-call.js";
 import type { ActorCell, ActorMethod, ActorTurn } from "../actor-cell.js";
+import { waitForStore } from "../store-waits.js";
 import { listReminders } from "./reminder-calls.js";
 
 /** No actor has this id. Earlier releases pass the link on like any other. */
@@ -32,7 +33,7 @@ function withReminderCheck(turn: ActorTurn, method: ActorMethod, sent: string): 
 	return async function (this: unknown, ...args: unknown[]) {
 		const numbers = latest.get(turn.cell);
 		if (numbers?.has(turn.method!) === true && numbers.get(turn.method!) !== sent) {
-			const stored = await callHere().spawnFn(listReminders, turn.cell.id);
+			const stored = await waitForStore(turn, callHere().spawnFn(listReminders, turn.cell.id));
 			// An empty result could violate the contract of the method.
 			if (!stored.some(({ number }) => number === sent))
 				throw new SkeinError("SKEIN_ACTOR_GONE", "the reminder was cancelled", { details: { reminder: sent } });
