@@ -78,6 +78,21 @@ it("K1, K3: a node that joins with another store warns, and takes only actors th
 	]);
 });
 
+it("K1: a node without threads gets the warning, although its store is the oldest", async () => {
+	const { folder, start, warnings } = await setUp();
+	const other = { store: `file:${folder}/other` };
+	const earlier = await start("earlier", { actors: other });
+	await earlier.run(() => actorOf(Cart, "ann").add("plum"));
+	await earlier.shutdown();
+	const a = await start("a", { actors: { store: `file:${folder}/states` } });
+	const web = await start("web", { actors: other, pool: { threads: 0 }, discovery: { static: [a.address] } });
+	await expect.poll(() => a.nodes()).toHaveLength(2);
+
+	expect(await web.run(() => actorOf(Cart, "ann").add("pear"))).toBe("a: pear");
+	await expect.poll(warnings).not.toHaveLength(0);
+	expect(warnings()).toEqual([expect.stringMatching(/^node web uses a different .* some reminders do not fire/)]);
+});
+
 it("a second cluster in a store has its own reminders, and its own states once it has a namespace", async () => {
 	const { folder, start, warnings } = await setUp();
 	const store = `file:${folder}/states`;

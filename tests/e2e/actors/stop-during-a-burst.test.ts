@@ -16,10 +16,11 @@ it.for(["unix", "tcp", "nats"] as const)(
 	async (transport, { expect, onTestFinished, skip }) => {
 		const directory = mkdtempSync(join(tmpdir(), "skein-burst-"));
 		onTestFinished(() => rmSync(directory, { recursive: true }));
-		vi.stubEnv("SKEIN_ACTORS_STORE", `file:${join(directory, "states")}`);
+		const store = `file:${join(directory, "states")}`;
+		vi.stubEnv("SKEIN_ACTORS_STORE", store);
 		onTestFinished(() => void vi.unstubAllEnvs());
 		const flags = ["--entry", fixture("sequences.ts"), "--grace", "2m"];
-		const cluster = await clusterOf(transport, {}, { flags, isSeeded: true });
+		const cluster = await clusterOf(transport, { actors: { store } }, { flags, isSeeded: true });
 		if (cluster.missing !== undefined) skip(cluster.missing);
 		onTestFinished(() => cluster.close());
 		const { program, processes } = cluster;

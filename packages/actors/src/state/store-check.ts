@@ -2,6 +2,7 @@
  * Checks that the nodes of a cluster share their actor store, by comparing its id, and keeps actors that save away from nodes with another one.
  *
  * K1  the cluster's store is the one that a member already uses for keyed actors. If none or several are in use, it is the oldest.
+ *     Nodes without threads come last, because they host no actors.
  * K2  a node compares before its first activation. Once it uses the cluster's store, its activations never wait for other nodes.
  * K3  a node with another store warns, and refuses an actor that saves if a node with the cluster's store offers its class. It warns
  *     again when the last of those has left.
@@ -16,6 +17,7 @@ import type { Refusal } from "./store-refusals.js";
 /** What a node reports about its store. */
 interface StoreView extends Pick<StoreRecord, "id" | "createdAt"> {
 	readonly isInUse: boolean;
+	readonly hasThreads: boolean;
 }
 
 interface Comparison {
@@ -97,7 +99,7 @@ export class StoreCheck {
 		// The store was emptied, so the others may have a new id, too.
 		if (this.#ownId !== undefined && this.#ownId !== id) this.#views.clear();
 		this.#ownId = id;
-		return { id, createdAt, isInUse: this.#isInUse };
+		return { id, createdAt, isInUse: this.#isInUse, hasThreads: this.#runtime.nodes()[0]!.threads > 0 };
 	}
 
 	/** Resolves with undefined if that node does not respond in time, or cannot reach its store. */
@@ -193,7 +195,10 @@ export class StoreCheck {
 }
 
 const byPrecedence = (one: StoreView, other: StoreView): number =>
-	Number(other.isInUse) - Number(one.isInUse) || one.createdAt - other.createdAt || (one.id < other.id ? -1 : 1);
+	Number(other.isInUse) - Number(one.isInUse) ||
+	Number(other.hasThreads) - Number(one.hasThreads) ||
+	one.createdAt - other.createdAt ||
+	(one.id < other.id ? -1 : 1);
 
 const describe = (self: string, other: string): string =>
-	`node ${self} uses a different actor store than node ${other}, so it does not host keyed actors with persistent state; give all nodes the same actors.store and actors.namespace`;
+	`node ${self} uses a different actor store than node ${other}, so it does not host keyed actors with persistent state, and some reminders do not fire; give all nodes the same actors.store and actors.namespace`;
