@@ -5,7 +5,7 @@
  * It does not know what the frames contain, nor whether the link is open.
  *
  * O1  if the link's owner has sent nothing for a while, the link reads before it writes. The peer may have ended the
- *     link in the meantime, and a write to a closed socket would lose what could still be read from it.
+ *     link in the meantime, and some operating systems discard what could still be read after a write to a closed socket.
  */
 import {
 	type Clock,

@@ -2,6 +2,7 @@
 import type { NetConnectOpts, Socket } from "node:net";
 import { copyBytes, type PeerLiveness } from "@skein/kernel";
 import type { ByteStream, ByteStreamHandlers } from "../byte-stream.js";
+import { readToEnd } from "./read-to-end.js";
 
 /** How the socket delivers what it reads: in memory that is used again for the next read, or in memory of the receiver. */
 export type OnRead = Exclude<NetConnectOpts["onread"], undefined>;
@@ -73,6 +74,7 @@ export class SocketStream implements ByteStream {
 		if (this.open !== undefined) this.socket = this.watched(this.open());
 		this.open = undefined;
 		const { socket } = this;
+		readToEnd(socket);
 		socket.on("end", () => this.handlers?.onEnd());
 		socket.on("close", () => this.handlers?.onClose(this.error));
 		queueMicrotask(this.deliverEarly);
