@@ -1,7 +1,5 @@
 // Tests what must not slip in between a call and its effect, in simulated time and with a store whose responses are slow.
 import { ActorService } from "@skein/actors/service";
-import type { StoredState } from "@skein/kernel";
-import { stateStores } from "@skein/runtime/seam";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import {
 	type ActorRef,
@@ -15,51 +13,11 @@ import {
 	tell,
 } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
+import { type FakeStore, sleep, useFakeStore } from "./fake-store.js";
 
-/** For code on the nodes, whose time is simulated. */
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
-
-const createStore = () => ({
-	states: new Map<string, StoredState>(),
-	saveTime: 0,
-	isDown: false,
-	losesAnswer: false,
-	refusals: 0,
-	loadsLeft: Number.POSITIVE_INFINITY,
-});
-let store = createStore();
+let store: FakeStore;
 beforeEach(() => {
-	store = createStore();
-});
-
-function checkUp(): void {
-	if (store.isDown) throw new Error("the store is down");
-}
-
-vi.spyOn(stateStores, "find").mockReturnValue({
-	scheme: "memory",
-	open: () => ({
-		async load(name) {
-			if (store.loadsLeft-- === 0) store.isDown = true;
-			checkUp();
-			return store.states.get(name);
-		},
-		async save(name, bytes, revision) {
-			if (store.saveTime > 0) await sleep(store.saveTime);
-			checkUp();
-			if (store.refusals-- > 0) throw new Error("the store refuses");
-			if ((store.states.get(name)?.revision ?? 0) !== revision) return undefined;
-			store.states.set(name, { bytes, revision: revision + 1 });
-			store.isDown = store.losesAnswer;
-			checkUp();
-			return revision + 1;
-		},
-		async delete(name) {
-			checkUp();
-			return store.states.delete(name);
-		},
-		close: async () => undefined,
-	}),
+	store = useFakeStore();
 });
 
 class Order {
@@ -338,9 +296,9 @@ describe("a save", () => {
 		run(async () => {
 			const order = actorOf(Order, "ann");
 			await order.add(1);
-			store.losesAnswer = true;
+			store.afterSave = () => (store.isDown = true);
 			await expect(order.add(2)).rejects.toThrow("the store is down");
-			Object.assign(store, { losesAnswer: false, isDown: false });
+			Object.assign(store, { afterSave: undefined, isDown: false });
 			expect(await order.read()).toEqual([[1, 2], 0]);
 		}));
 
@@ -429,7 +387,9 @@ describe("an actor whose revision the store does not confirm", () => {
 	it("does not respond if the store has shown another revision before it went down", () =>
 		run(async (cluster) => {
 			const order = await outdate(cluster, Order);
-			Object.assign(store, { isDown: false, loadsLeft: 1 });
+			let loads = 0;
+			store.isDown = false;
+			store.beforeLoad = () => (store.isDown ||= ++loads === 2);
 			await expect(order.read()).rejects.toThrow("the store is down");
 		}));
 });
@@ -467,7 +427,9 @@ describe("clear()", () => {
 		run(async () => {
 			const order = actorOf(Order, "ann");
 			await order.add(1);
-			store.refusals = 1;
+			store.beforeSave = vi.fn().mockImplementationOnce(() => {
+				throw new Error("the store refuses");
+			});
 			expect(await order.clearAndSave(5)).toEqual(["rejected", "rejected"]);
 			expect(await order.read()).toEqual([[1], 0]);
 			await stopActor(order);

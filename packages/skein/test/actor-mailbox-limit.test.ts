@@ -1,15 +1,11 @@
 // Tests that a mailbox does not overflow because Skein itself waits for a slow store, in simulated time.
-import type { StoredState } from "@skein/kernel";
-import { stateStores } from "@skein/runtime/seam";
 import { expect, it, vi } from "vitest";
 import { type ActorRef, actor, actorOf, actorState, currentActor, currentTask, tell } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
+import { type FakeStore, sleep, useFakeStore } from "./fake-store.js";
 
 const MAILBOX = 10;
 const BURST = Array.from({ length: 5 * MAILBOX }, (_, item) => item);
-
-/** For code on the nodes, whose time is simulated. */
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 class List {
 	readonly items = actorState<number[]>([]);
@@ -39,32 +35,13 @@ actor(List, { id: "mailbox-limit/List", module: import.meta.url, mailbox: MAILBO
 interface World {
 	readonly cluster: TestCluster;
 	readonly list: ActorRef<List>;
-	/** How long each request takes, and whether it then fails. */
-	readonly store: { time: number; fails: boolean };
+	readonly store: FakeStore;
 }
 
 /** The list has an unsaved change. */
 async function run(program: (world: World) => Promise<void>): Promise<void> {
-	const states = new Map<string, StoredState>();
-	const store = { time: 0, fails: false };
-	const respond = async (): Promise<void> => {
-		if (store.time > 0) await sleep(store.time);
-		if (store.fails) throw new Error("the store is down");
-	};
+	const store = useFakeStore();
 	using _warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
-	using _stores = vi.spyOn(stateStores, "find").mockReturnValue({
-		scheme: "memory",
-		open: () => ({
-			load: (name) => respond().then(() => states.get(name)),
-			async save(name, bytes, revision) {
-				await respond();
-				states.set(name, { bytes, revision: revision + 1 });
-				return revision + 1;
-			},
-			delete: async (name) => states.delete(name),
-			close: async () => undefined,
-		}),
-	});
 	await using cluster = createTestCluster({ nodes: 3, seed: 1 });
 	await Promise.all([cluster.kill("node-3"), cluster.advance("40s")]);
 	await cluster.program.run(async () => {
@@ -86,12 +63,12 @@ function sendBurst(list: ActorRef<List>): void {
 it.for(["succeeds", "fails"])("no tell is dropped during the slow save of a move that %s", (end) =>
 	run(async ({ cluster, list, store }) => {
 		const host = cluster.runtimeOf(await list.node())!;
-		Object.assign(store, { time: 1_000, fails: end === "fails" });
+		Object.assign(store, { loadTime: 1_000, saveTime: 1_000, isDown: end === "fails" });
 		const stopped = host.shutdown({ grace: "30s" });
 		await cluster.advance(500);
 		sendBurst(list);
 		await cluster.advance(600);
-		store.fails = false;
+		store.isDown = false;
 		await Promise.all([stopped, cluster.advance("30s")]);
 		expect(await list.read()).toEqual([-1, ...BURST]);
 	}),
@@ -100,7 +77,7 @@ it.for(["succeeds", "fails"])("no tell is dropped during the slow save of a move
 it("no tell is dropped and no call fails during the slow revision checks after a join", () =>
 	run(async ({ cluster, list, store }) => {
 		await join(cluster);
-		store.time = 1_000;
+		store.loadTime = store.saveTime = 1_000;
 		sendBurst(list);
 		const read = list.read();
 		await cluster.advance(900);
@@ -112,7 +89,7 @@ it("no tell is dropped while the store is asked whether a reminder was cancelled
 	run(async ({ cluster, list, store }) => {
 		const cancelled = list.cancelLate();
 		await cluster.advance(2_500);
-		store.time = 1_000;
+		store.loadTime = store.saveTime = 1_000;
 		await cancelled;
 		sendBurst(list);
 		expect(await list.read()).toEqual([-1, ...BURST]);
@@ -121,7 +98,7 @@ it("no tell is dropped while the store is asked whether a reminder was cancelled
 it("a method that awaits after a slow check has room for as many new messages as ever", () =>
 	run(async ({ cluster, list, store }) => {
 		await join(cluster);
-		store.time = 1_000;
+		store.loadTime = store.saveTime = 1_000;
 		tell(list).work(2_000);
 		sendBurst(list);
 		await cluster.advance(1_500);
@@ -133,7 +110,7 @@ it("a store that does not respond fills a mailbox with at most 100,000 further m
 	run(async ({ cluster, list, store }) => {
 		const host = cluster.runtimeOf(await list.node())!;
 		await join(cluster);
-		store.time = 5_000;
+		store.loadTime = store.saveTime = 5_000;
 		for (let item = 0; item < 1 + 100_000 + MAILBOX + 3; item += 1) tell(list).add(item);
 		await cluster.advance("4s");
 		expect(host.metrics().deadLetters).toBe(3);

@@ -1,7 +1,7 @@
 // Tests that planned moves lose nothing, in simulated time and with a store that is slow or refuses saves.
 import { vacateNode } from "@skein/actors/service";
-import { type StoredState, UNSCHEDULABLE } from "@skein/kernel";
-import { callAt, stateStores } from "@skein/runtime/seam";
+import { UNSCHEDULABLE } from "@skein/kernel";
+import { callAt } from "@skein/runtime/seam";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import {
 	actor,
@@ -16,40 +16,17 @@ import {
 	topic,
 } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
+import { type FakeStore, sleep, useFakeStore } from "./fake-store.js";
 
-/** On the machines of a test cluster, where actors and stores run, `setTimeout` follows the virtual clock. */
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
-
-const createStore = () => ({
-	states: new Map<string, StoredState>(),
-	saveTime: 0,
-	beforeLoad: undefined as (() => Promise<unknown>) | undefined,
-	isDown: false,
-});
-let store = createStore();
+let store: FakeStore;
 beforeEach(() => {
-	store = createStore();
+	store = useFakeStore();
 });
 
-// A simulated cluster has no option for its store.
-vi.spyOn(stateStores, "find").mockReturnValue({
-	scheme: "memory",
-	open: () => ({
-		async load(name) {
-			if (store.beforeLoad !== undefined) await store.beforeLoad();
-			return store.states.get(name);
-		},
-		async save(name, bytes, revision) {
-			if (store.saveTime > 0) await sleep(store.saveTime);
-			if (store.isDown) throw new Error("the store is down");
-			if ((store.states.get(name)?.revision ?? 0) !== revision) return undefined;
-			store.states.set(name, { bytes, revision: revision + 1 });
-			return revision + 1;
-		},
-		delete: async (name) => store.states.delete(name),
-		close: async () => undefined,
-	}),
-});
+/** Loads still work. */
+function refuseSave(): never {
+	throw new Error("the store is down");
+}
 
 /** Only `save` saves. */
 class List {
@@ -136,12 +113,12 @@ describe("a node that stops", () => {
 			const list = actorOf(List, "ann");
 			await list.add(1);
 			const node = await list.node();
-			store.isDown = true;
+			store.beforeSave = refuseSave;
 			const stopped = cluster.runtimeOf(node)!.shutdown({ grace: "20s" });
 			await cluster.advance("16s");
 			await list.add(2);
 			expect(await list.node()).toBe(node);
-			store.isDown = false;
+			store.beforeSave = undefined;
 			await Promise.all([stopped, cluster.advance("4s")]);
 			expect(await list.read()).toEqual([1, 2]);
 			expect(warnings()).toEqual([]);
@@ -154,7 +131,7 @@ describe("a node that stops", () => {
 		await cluster.program.run(async () => {
 			await Promise.all([actorOf(List, "ann").add(1), actorOf(List, "bob").add(1), actorOf(List, "unchanged").read()]);
 		});
-		store.isDown = true;
+		store.beforeSave = refuseSave;
 		await stop(cluster, "node-1");
 		expect(warnings()).toEqual([
 			"node node-1 is shutting down, and the changed state of 2 actors could not be saved: the store is down",
@@ -516,10 +493,10 @@ it("rebalancing is repeated if the store was down, and leaves actors with subscr
 		const lists = range(4).map((key) => actorOf(List, `${key}`));
 		await Promise.all(lists.map((list) => list.add(1)));
 		await Promise.all([lists[0]!.subscribe(), lists[1]!.subscribe()]);
-		store.isDown = true;
+		store.beforeSave = refuseSave;
 		cluster.restart("node-2");
 		await cluster.advance("10s");
-		store.isDown = false;
+		store.beforeSave = undefined;
 		await cluster.advance("20s");
 		const nodes = await Promise.all(lists.map((list) => list.node()));
 		expect(nodes).toEqual(["node-1", "node-1", "node-2", "node-2"]);

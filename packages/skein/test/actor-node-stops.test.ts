@@ -1,7 +1,5 @@
 // Tests that a node that stops keeps late changes and restarts its spawned actors elsewhere, in simulated time.
-import type { StoredState } from "@skein/kernel";
-import { stateStores } from "@skein/runtime/seam";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import {
 	type ActorState,
 	actor,
@@ -14,28 +12,11 @@ import {
 	tell,
 } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
+import { type FakeStore, useFakeStore } from "./fake-store.js";
 
-const states = new Map<string, StoredState>();
-let saveTime = 0;
-let loadTime = 0;
-
-// A simulated cluster has no option for its store.
-vi.spyOn(stateStores, "find").mockReturnValue({
-	scheme: "memory",
-	open: () => ({
-		async load(name) {
-			if (loadTime > 0) await new Promise((resolve) => setTimeout(resolve, loadTime));
-			return states.get(name);
-		},
-		async save(name, bytes, revision) {
-			if (saveTime > 0) await new Promise((resolve) => setTimeout(resolve, saveTime));
-			if ((states.get(name)?.revision ?? 0) !== revision) return undefined;
-			states.set(name, { bytes, revision: revision + 1 });
-			return revision + 1;
-		},
-		delete: async (name) => states.delete(name),
-		close: async () => undefined,
-	}),
+let store: FakeStore;
+beforeEach(() => {
+	store = useFakeStore();
 });
 
 class Worker {
@@ -114,7 +95,6 @@ function watchWarnings(): () => string {
 }
 
 async function startCluster(nodes: number, seed = 1): Promise<TestCluster> {
-	[saveTime, loadTime] = [0, 0];
 	const cluster = createTestCluster({ nodes, seed });
 	await cluster.advance("5s");
 	return cluster;
@@ -136,7 +116,7 @@ it("a node that stops saves what a reentrant method changes while the actor save
 		const list = actorOf(List, "ann");
 		await list.add(1);
 		const node = await list.node();
-		saveTime = 1_000;
+		store.saveTime = 1_000;
 		const stopped = cluster.runtimeOf(node)!.shutdown({ grace: "10s" });
 		await cluster.advance(500);
 		await list.add(2);
@@ -198,7 +178,7 @@ async function moveWhileTicking(of: typeof Ticker): Promise<number> {
 		};
 		const ended = read().catch((error: unknown) => error);
 		await cluster.advance(500);
-		saveTime = 500;
+		store.saveTime = 500;
 		await stop(cluster, node);
 		expect(await ended).toMatchObject({ code: "SKEIN_ACTOR_GONE" });
 		expect(last).toBeGreaterThan(5);
@@ -241,10 +221,10 @@ it("a tell runs although the check of the revision outlasts the timeout of its c
 	await cluster.program.run(async () => {
 		const list = actorOf(HastyList, "ann");
 		await stop(cluster, (await list.node()) === "node-1" ? "node-2" : "node-1");
-		loadTime = 3_000;
+		store.loadTime = 3_000;
 		tell(list).add(1);
 		await cluster.advance("4s");
-		loadTime = 0;
+		store.loadTime = 0;
 		expect(await list.read()).toEqual([1]);
 	});
 	expect(warnings()).toContain("the store did not confirm its revision");

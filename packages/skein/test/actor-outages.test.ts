@@ -1,8 +1,8 @@
 // Tests the marks by which the gateway tells an outage from the other errors of a keyed actor, in simulated time.
-import { stateStores } from "@skein/runtime/seam";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it } from "vitest";
 import { actor, actorOf, actorState, currentTask } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
+import { useFakeStore } from "./fake-store.js";
 
 class Ticker {
 	async *follow(): AsyncGenerator<string> {
@@ -39,30 +39,17 @@ it("marks the error of a stream whose node stops", async () => {
 });
 
 it("marks the error of a store whose disk is full, and keeps its code", async () => {
-	let isFull = false;
-	let revision = 0;
-	// A simulated cluster has no option for its store.
-	const spy = vi.spyOn(stateStores, "find").mockReturnValue({
-		scheme: "memory",
-		open: () => ({
-			load: async () => undefined,
-			async save() {
-				if (isFull) throw Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
-				return ++revision;
-			},
-			delete: async () => true,
-			close: async () => undefined,
-		}),
-	});
-	onTestFinished(() => spy.mockRestore());
+	const store = useFakeStore();
 	await using cluster = createTestCluster({ nodes: 1, seed: 1 });
 	await cluster.advance("5s");
 	await cluster.program.run(async () => {
 		const counter = actorOf(Counter, "ann");
 		await counter.add();
-		isFull = true;
+		store.beforeSave = () => {
+			throw Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
+		};
 		const error = await counter.add().then(undefined, (thrown) => thrown);
-		isFull = false;
+		store.beforeSave = undefined;
 		expect([error.code, error.isActorStoreFull]).toEqual(["ENOSPC", true]);
 	});
 });

@@ -1,25 +1,12 @@
 // Tests keyed actors on two nodes that reach their store but not each other, in simulated time.
-import type { StoredState } from "@skein/kernel";
-import { stateStores } from "@skein/runtime/seam";
-import { expect, it, vi } from "vitest";
+import { beforeEach, expect, it, vi } from "vitest";
 import { actor, actorOf, actorState } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
+import { useFakeStore } from "./fake-store.js";
 
-const states = new Map<string, StoredState>();
-const load = vi.fn(async (name: string) => states.get(name));
-
-vi.spyOn(stateStores, "find").mockReturnValue({
-	scheme: "memory",
-	open: () => ({
-		load,
-		async save(name, bytes, revision) {
-			if ((states.get(name)?.revision ?? 0) !== revision) return undefined;
-			states.set(name, { bytes, revision: revision + 1 });
-			return revision + 1;
-		},
-		delete: async (name) => states.delete(name),
-		close: async () => undefined,
-	}),
+const load = vi.fn();
+beforeEach(() => {
+	useFakeStore().beforeLoad = load;
 });
 
 class List {
@@ -41,7 +28,6 @@ actor(StrictList, { id: "partitions/StrictList", module: import.meta.url, staleR
 it.each([{}, { split: { strategy: "keep-all" } }] as const)(
 	"where both sides of a partition continue, each sees what the other has saved: %j",
 	async (options) => {
-		states.clear();
 		await using cluster = createTestCluster({ nodes: 2, seed: 1, ...options });
 		await cluster.advance("5s");
 		const refOn = (node: string, key: string) => cluster.runtimeOf(node)!.run(() => actorOf(List, key));
@@ -72,7 +58,6 @@ it.each([{}, { split: { strategy: "keep-all" } }] as const)(
 
 /** Restarts the nodes behind a partition. Each has all others as its seeds. */
 async function startBehindPartition(cluster: TestCluster, nodes: readonly string[]) {
-	states.clear();
 	await cluster.advance("5s");
 	cluster.partition(nodes);
 	for (const node of nodes) cluster.kill(node);
@@ -122,7 +107,6 @@ it.each([
 });
 
 it("with staleReads: false, the surviving side sees within 5 s what a node that has restarted on the losing side saves", async () => {
-	states.clear();
 	await using cluster = createTestCluster({ nodes: 3, seed: 1 });
 	await cluster.advance("5s");
 	cluster.partition(["node-3"]);

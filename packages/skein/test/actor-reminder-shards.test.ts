@@ -1,9 +1,8 @@
 // Tests that each shard of reminders has a node that fires all its pages, in simulated time.
-import type { StoredState } from "@skein/kernel";
-import { stateStores } from "@skein/runtime/seam";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { actor, actorOf, currentActor } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
+import { useFakeStore } from "./fake-store.js";
 
 const rung = new Set<string>();
 
@@ -36,28 +35,17 @@ it("a node that was cut off fires its share of the reminders again", async () =>
 
 it("a page that the store refuses does not hold up the other reminders of its shard", async () => {
 	const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
-	const records = new Map<string, StoredState>();
+	onTestFinished(() => warn.mockRestore());
+	const store = useFakeStore();
 	let refused: string | undefined;
-	const find = vi.spyOn(stateStores, "find").mockReturnValue({
-		scheme: "memory",
-		open: () => ({
-			load: async (name) => records.get(name),
-			async save(name, bytes, revision) {
-				if (name === refused) throw new Error("max_payload exceeded");
-				if ((records.get(name)?.revision ?? 0) !== revision) return undefined;
-				records.set(name, { bytes, revision: revision + 1 });
-				return revision + 1;
-			},
-			delete: async (name) => records.delete(name),
-			close: async () => undefined,
-		}),
-	});
-	onTestFinished(() => [warn, find].forEach((spy) => void spy.mockRestore()));
+	store.beforeSave = (name) => {
+		if (name === refused) throw new Error("max_payload exceeded");
+	};
 	await using cluster = createTestCluster({ nodes: 1, seed: 1 });
 	await cluster.advance("5s");
 	// The two keys have different buckets in one shard.
 	for (const key of ["ann", "bob75"]) await cluster.program.run(() => actorOf(Alarm, key).set());
-	const [first, second] = [...records.keys()].flatMap((name) => /^remindersbucket(\d+)$/.exec(name)?.[1] ?? []);
+	const [first, second] = [...store.states.keys()].flatMap((name) => /^remindersbucket(\d+)$/.exec(name)?.[1] ?? []);
 	expect(Number(first) % 64).toBe(Number(second) % 64);
 	refused = `remindersbucket${first}`;
 	rung.clear();
@@ -71,13 +59,9 @@ it("a page that the store refuses does not hold up the other reminders of its sh
 
 it("a node warns once if it cannot find out whether the store has reminders", async () => {
 	const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
-	const refuse = (): Promise<never> => Promise.reject(new Error("permission denied"));
-	const find = vi.spyOn(stateStores, "find").mockReturnValue({
-		scheme: "memory",
-		open: () => ({ load: refuse, save: refuse, delete: refuse, close: async () => undefined }),
-	});
-	onTestFinished(() => [warn, find].forEach((spy) => void spy.mockRestore()));
+	onTestFinished(() => warn.mockRestore());
+	useFakeStore().isDown = true;
 	await using cluster = createTestCluster({ nodes: 1, seed: 1 });
 	await cluster.advance("60s");
-	expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringMatching("permission denied; reminders")]);
+	expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringMatching("the store is down; reminders")]);
 });

@@ -1,14 +1,8 @@
 // Tests what a save or a clear leaves in the store, in simulated time and with a store whose saves take a second.
-import type { StoredState } from "@skein/kernel";
-import { stateStores } from "@skein/runtime/seam";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { type ActorRef, type ActorState, actor, actorLog, actorOf, actorState, stopActor } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
-
-/** For code on the nodes, whose time is simulated. */
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
-
-const states = new Map<string, StoredState>();
+import { sleep, useFakeStore } from "./fake-store.js";
 
 class Order {
 	readonly note = actorState<unknown>("");
@@ -71,20 +65,7 @@ class Account {
 actor(Account, { id: "saves/Account", module: import.meta.url });
 
 async function run(program: (order: ActorRef<Order>) => PromiseLike<void>): Promise<void> {
-	states.clear();
-	using _ = vi.spyOn(stateStores, "find").mockReturnValue({
-		scheme: "memory",
-		open: () => ({
-			load: async (name) => states.get(name),
-			async save(name, bytes, revision) {
-				await sleep(1_000);
-				states.set(name, { bytes, revision: revision + 1 });
-				return revision + 1;
-			},
-			delete: async (name) => states.delete(name),
-			close: async () => undefined,
-		}),
-	});
+	useFakeStore().saveTime = 1_000;
 	await using cluster = createTestCluster({ nodes: 1, seed: 1 });
 	await cluster.advance("5s");
 	await cluster.program.run(() => program(actorOf(Order, "ann")));

@@ -1,10 +1,9 @@
 // Tests a node that is told to stop just as it takes a due reminder from the store, in simulated time.
 import { setTimeout as wait } from "node:timers/promises";
-import type { StateStore } from "@skein/kernel";
-import { stateStores } from "@skein/runtime/seam";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it } from "vitest";
 import { actor, actorOf, currentActor } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
+import { useFakeStore } from "./fake-store.js";
 
 class Alarm {
 	async set(): Promise<void> {
@@ -20,34 +19,18 @@ const isLeased = (bytes: Uint8Array): boolean => Buffer.from(bytes).includes('"c
 const LATENCY_MS = 500;
 
 it("a node that stops while it takes a reminder leaves it in the store without a lease", async () => {
-	const saved = new Map<string, { bytes: Uint8Array; revision: number }>();
+	const store = useFakeStore();
 	let stopped: Promise<void> | undefined;
-	let isClosed = false;
-	const store: StateStore = {
-		load: async (name) => saved.get(name),
-		async save(name, bytes, revision) {
-			if (isClosed) throw new Error("the store is closed");
-			if ((saved.get(name)?.revision ?? 0) !== revision) return undefined;
-			saved.set(name, { bytes, revision: revision + 1 });
-			if (isLeased(bytes)) {
-				stopped ??= cluster.runtimeOf("node-1")!.shutdown({ grace: "1m" });
-				await wait(LATENCY_MS);
-			}
-			return revision + 1;
-		},
-		delete: async (name) => !isClosed && saved.delete(name),
-		async close() {
-			isClosed = true;
-		},
+	store.afterSave = async (bytes) => {
+		if (!isLeased(bytes)) return;
+		stopped ??= cluster.runtimeOf("node-1")!.shutdown({ grace: "1m" });
+		await wait(LATENCY_MS);
 	};
-	// A simulated cluster has no option for its store.
-	const spy = vi.spyOn(stateStores, "find").mockReturnValue({ scheme: "memory", open: () => store });
-	onTestFinished(() => spy.mockRestore());
 	await using cluster = createTestCluster({ nodes: 1 });
 	await cluster.program.run(() => actorOf(Alarm, "ann").set());
 	await cluster.advance("2m");
 	expect(stopped).toBeDefined();
 	await stopped;
-	const tables = [...saved.values()].filter(({ bytes }) => Buffer.from(bytes).includes('"method":"ring"'));
+	const tables = [...store.states.values()].filter(({ bytes }) => Buffer.from(bytes).includes('"method":"ring"'));
 	expect(tables.map(({ bytes }) => isLeased(bytes))).toEqual([false]);
 });
