@@ -58,7 +58,9 @@ export const errorCodes = {
 	SKEIN_DURABLE_OUTSIDE: final("a workflow operation was used outside a durable run"),
 	SKEIN_DURABLE_REPLAY: final("a durable run attempted a side effect during a read-only replay"),
 	SKEIN_DURABLE_SLEEPS: final("the durable run is suspended, which ends its current attempt"),
-	SKEIN_DURABLE_STEP: final("a workflow uses a step wrongly, for example two with the same name"),
+	SKEIN_DURABLE_STEP: final(
+		"a step is used wrongly: for example, two have the same name, or one is retried while its run is running",
+	),
 	SKEIN_DURABLE_TIMEOUT: final("a durable run timed out waiting for a signal"),
 	SKEIN_DURABLE_TOO_LARGE: final("the arguments or result of a durable call exceed the store's size limit"),
 	SKEIN_DURABLE_UNCONFIGURED: final("no store is configured for durable calls"),

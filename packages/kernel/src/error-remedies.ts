@@ -64,7 +64,8 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_DURABLE_REPLAY:
 		"Move the request into a step. Its result is then recorded, and a replay uses the recorded result.",
 	SKEIN_DURABLE_SLEEPS: "Do not catch this error: the run resumes automatically.",
-	SKEIN_DURABLE_STEP: "Give each step of a run a unique name. In a loop, include the index.",
+	SKEIN_DURABLE_STEP:
+		"Give each step of a run a unique name. In a loop, include the index. Retry a step when the run's current attempt has ended.",
 	SKEIN_DURABLE_TIMEOUT: "Catch the error, and handle the case that no signal arrives.",
 	SKEIN_DURABLE_TOO_LARGE: "Store the data elsewhere, and pass a reference to it.",
 	SKEIN_DURABLE_UNCONFIGURED: "Set `durable.store` or `durable.server`, to the same value on all nodes.",

@@ -15,4 +15,4 @@ export function watchLosses(runtime: Runtime, node: string, log: (message: strin
 }
 
 const describeDropped = (node: string, count: number): string =>
-	`skein: node ${node} dropped ${count} ${count === 1 ? "message" : "messages"} to actors while it was shutting down, and exits with 1. Give it a longer --grace, and keep another node running for the receivers`;
+	`skein: node ${node} dropped ${count} ${count === 1 ? "message" : "messages"} to actors while it was shutting down, and exits with 1. If their mailbox was full, raise its limit. Otherwise give the node a longer --grace, and keep another node running for the receivers`;
