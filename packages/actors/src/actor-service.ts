@@ -90,7 +90,7 @@ export class ActorService implements NodeService {
 			this.#removeExitListener = onProcessEvent("exit", () => warnOfMailboxes(this.hosted));
 		this.#metrics = new ActorMetrics(runtime);
 		this.#monitor = new StoreMonitor(() => this.store(), runtime.clock);
-		this.#waker = new ReminderWaker(runtime, this.reminders, () => this.#isOpen);
+		this.#waker = new ReminderWaker(runtime, this.reminders, this.storeCheck, () => this.#isOpen);
 	}
 
 	get waker(): ReminderWaker {
@@ -98,7 +98,11 @@ export class ActorService implements NodeService {
 	}
 
 	get storeCheck(): StoreCheck {
-		this.#storeCheck ??= new StoreCheck(this.#runtime!, async () => (await this.#open()).claim());
+		this.#storeCheck ??= new StoreCheck(
+			this.#runtime!,
+			async () => (await this.#open()).claim(),
+			() => void this.waker.pollAll(),
+		);
 		return this.#storeCheck;
 	}
 

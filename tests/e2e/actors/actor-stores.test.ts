@@ -28,6 +28,19 @@ class Visitor {
 	}
 }
 
+@actor()
+class Alarm {
+	readonly hasRung = actorState(false);
+	async set(): Promise<void> {
+		await currentActor<Alarm>().remind("ring", { every: "1s" });
+	}
+	ring(): void {
+		const alarms = new BroadcastChannel("alarms");
+		alarms.postMessage(currentActor().key);
+		alarms.close();
+	}
+}
+
 const KEYS = Array.from({ length: 8 }, (_, at) => `key ${at}`);
 
 async function setUp() {
@@ -90,7 +103,38 @@ it("K1: a node without threads gets the warning, although its store is the oldes
 
 	expect(await web.run(() => actorOf(Cart, "ann").add("pear"))).toBe("a: pear");
 	await expect.poll(warnings).not.toHaveLength(0);
-	expect(warnings()).toEqual([expect.stringMatching(/^node web uses a different .* some reminders do not fire/)]);
+	expect(warnings()).toEqual([expect.stringMatching(/^node web uses a different actor store than node a/)]);
+});
+
+it.for([1, 0])("K4: all reminders fire beside a node with another store and %i threads", async (threads) => {
+	const { folder, start, warnings } = await setUp();
+	const actors = { store: `file:${folder}/states` };
+	const keys = Array.from({ length: 30 }, (_, at) => String(at));
+	const earlier = await start("earlier", { actors });
+	await earlier.run(() => Promise.all(keys.map((key) => actorOf(Alarm, key).set())));
+	await earlier.shutdown();
+	const b = await start("b", { actors: { store: `file:${folder}/other` }, pool: { threads } });
+	const a = await start("a", { actors, discovery: { static: [b.address] } });
+	await expect.poll(() => a.nodes()).toHaveLength(2);
+
+	// A node that was alone for a moment has fired each reminder once.
+	const rings = new Map<string, number>();
+	const alarms = new BroadcastChannel("alarms");
+	onTestFinished(() => alarms.close());
+	alarms.onmessage = ({ data }) => rings.set(data, (rings.get(data) ?? 0) + 1);
+	await expect.poll(() => keys.filter((key) => (rings.get(key) ?? 0) < 2), { timeout: 30_000 }).toEqual([]);
+	expect(warnings()).toEqual([expect.stringMatching(/^node b uses a different actor store than node a/)]);
+});
+
+it("K4: nodes compare their stores when one has a reminder, although no actor is active", async () => {
+	const { folder, start, warnings } = await setUp();
+	const actors = { store: `file:${folder}/states` };
+	const earlier = await start("earlier", { actors });
+	await earlier.run(() => actorOf(Cart, "ann").plan());
+	await earlier.shutdown();
+	const a = await start("a", { actors });
+	await start("b", { actors: { store: `file:${folder}/other` }, discovery: { static: [a.address] } });
+	await expect.poll(warnings).toEqual([expect.stringMatching(/^node b uses a different actor store than node a/)]);
 });
 
 it("a second cluster in a store has its own reminders, and its own states once it has a namespace", async () => {

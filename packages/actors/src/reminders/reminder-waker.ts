@@ -1,7 +1,7 @@
 /**
  * Decides which shards of reminders this node fires, and notifies other nodes of new reminders.
  *
- * Version 1 is shared among all nodes, as 0.3.0 does it, and version 2 among those that know it.
+ * Version 1 is shared among all nodes, as 0.3.0 does it, and version 2 among those that know it. Nodes with another store take no share.
  */
 import { type Clock, errorMessage, type Timer } from "@skein/kernel";
 import { findFunctionById } from "@skein/registry";
@@ -9,6 +9,7 @@ import type { Runtime } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
 import { identityOf } from "../identity/identity.js";
 import { NodeNames, ownersAmong } from "../identity/node-names.js";
+import type { StoreCheck } from "../state/store-check.js";
 import { nextDue } from "./next-due.js";
 import {
 	POLL_BUCKET_ID,
@@ -30,6 +31,7 @@ export class ReminderWaker implements Waker {
 	readonly #runtime: Runtime;
 	readonly #clock: Clock;
 	readonly #stored: StoredReminders;
+	readonly #storeCheck: StoreCheck;
 	/** The nodes that know each version. */
 	readonly #nodes: Readonly<Record<1 | 2, NodeNames>>;
 	readonly #version: VersionChoice;
@@ -40,10 +42,11 @@ export class ReminderWaker implements Waker {
 	#isClosed = false;
 
 	/** @param mayOpen whether the store is open, or needs no connection. A program without nodes connects only when an actor needs it */
-	constructor(runtime: Runtime, stored: StoredReminders, mayOpen: () => boolean) {
+	constructor(runtime: Runtime, stored: StoredReminders, storeCheck: StoreCheck, mayOpen: () => boolean) {
 		this.#runtime = runtime;
 		this.#clock = runtime.clock;
 		this.#stored = stored;
+		this.#storeCheck = storeCheck;
 		this.#mayOpen = mayOpen;
 		this.#nodes = { 1: new NodeNames(runtime, REMIND_ID), 2: new NodeNames(runtime, POLL_BUCKET_ID) };
 		this.#version = new VersionChoice(this.#clock, () => this.#findOldNodes());
@@ -91,8 +94,11 @@ export class ReminderWaker implements Waker {
 		const isAlone = this.#runtime.address === "";
 		if (this.#isClosed || this.#owned().length === 0 || (isAlone && !this.#mayOpen())) return;
 		try {
-			if (await this.#stored.exist()) for (const shard of this.#owned()) shard.poll();
-			else if (!isAlone) this.#pollIn(POLL_MS);
+			if (await this.#stored.exist()) {
+				for (const shard of this.#owned()) shard.poll();
+				// The only reminders may be in the share of a node with another store, and then no activation would find that out.
+				void this.#storeCheck.compare();
+			} else if (!isAlone) this.#pollIn(POLL_MS);
 			this.#failedPolls = 0;
 		} catch (error) {
 			this.#failedPolls += 1;
@@ -155,7 +161,9 @@ export class ReminderWaker implements Waker {
 	#owners(version: 1 | 2): (shard: number) => string | undefined {
 		const members = this.#nodes[version].members();
 		const stopping = new Set(this.#runtime.nodes().flatMap(({ draining, instance }) => (draining ? [instance] : [])));
-		const ownerOf = ownersAmong(members.filter((member) => !stopping.has(member)));
+		const ownerOf = ownersAmong(
+			members.filter((member) => !stopping.has(member) && this.#storeCheck.isSharedWith(member)),
+		);
 		return (shard) => ownerOf(nameOfPage({ shard }));
 	}
 }

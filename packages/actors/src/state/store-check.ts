@@ -6,6 +6,7 @@
  * K2  a node compares before its first activation. Once it uses the cluster's store, its activations never wait for other nodes.
  * K3  a node with another store warns, and refuses an actor that saves if a node with the cluster's store offers its class. It warns
  *     again when the last of those has left.
+ * K4  the reminders in a store are shared among the nodes that have that store.
  */
 import { distributed } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
@@ -17,7 +18,6 @@ import type { Refusal } from "./store-refusals.js";
 /** What a node reports about its store. */
 interface StoreView extends Pick<StoreRecord, "id" | "createdAt"> {
 	readonly isInUse: boolean;
-	readonly hasThreads: boolean;
 }
 
 interface Comparison {
@@ -41,6 +41,7 @@ const compareStores = distributed(
 export class StoreCheck {
 	readonly #runtime: Runtime;
 	readonly #claim: () => Promise<StoreRecord>;
+	readonly #onOtherStore: () => void;
 	/** Nodes of 0.3.0 do not take part. */
 	readonly #nodes: NodeNames;
 	/** By instance. */
@@ -52,16 +53,18 @@ export class StoreCheck {
 	#isInUse = false;
 	#isWatching = false;
 
-	constructor(runtime: Runtime, claim: () => Promise<StoreRecord>) {
+	/** @param onOtherStore called when a member turns out to have another store than this node */
+	constructor(runtime: Runtime, claim: () => Promise<StoreRecord>, onOtherStore: () => void) {
 		this.#runtime = runtime;
 		this.#claim = claim;
+		this.#onOtherStore = onOtherStore;
 		this.#nodes = new NodeNames(runtime, COMPARE_ID);
 	}
 
 	/** Called before an activation on this node. Resolves with a refusal if the actor must not save here. */
 	async admit(entry: string): Promise<Refusal | undefined> {
 		if (this.#isInUse) return undefined;
-		const isCertain = await this.#compare();
+		const isCertain = await this.compare();
 		if (this.#otherId === undefined) {
 			this.#isInUse ||= isCertain;
 			void this.#watch();
@@ -99,7 +102,7 @@ export class StoreCheck {
 		// The store was emptied, so the others may have a new id, too.
 		if (this.#ownId !== undefined && this.#ownId !== id) this.#views.clear();
 		this.#ownId = id;
-		return { id, createdAt, isInUse: this.#isInUse, hasThreads: this.#runtime.nodes()[0]!.threads > 0 };
+		return { id, createdAt, isInUse: this.#isInUse };
 	}
 
 	/** Resolves with undefined if that node does not respond in time, or cannot reach its store. */
@@ -112,12 +115,18 @@ export class StoreCheck {
 	}
 
 	#learn(peer: string, view: StoreView): void {
-		this.#views.set(peer, view);
-		if (view.id !== this.#ownId) void this.#compare();
+		this.#remember(peer, view);
+		if (view.id !== this.#ownId) void this.compare();
 	}
 
-	/** Compares once for each set of members. */
-	#compare(): Promise<boolean> {
+	#remember(peer: string, view: StoreView): void {
+		const wasShared = this.isSharedWith(peer);
+		this.#views.set(peer, view);
+		if (wasShared && !this.isSharedWith(peer)) this.#onOtherStore();
+	}
+
+	/** Compares once for each set of members. Resolves with true if the result is certain, and never rejects. */
+	compare(): Promise<boolean> {
 		const { clock } = this.#runtime;
 		const members = this.#nodes.members().sort().join();
 		const last = this.#comparison;
@@ -142,7 +151,7 @@ export class StoreCheck {
 		const isCertain = await new Promise<boolean>((resolve, reject) => {
 			const responses = peers.map(async (peer) => {
 				const view = await this.#ask(peer, own);
-				if (view !== undefined) this.#views.set(peer, view);
+				if (view !== undefined) this.#remember(peer, view);
 				// A node that joins the store in use need not wait for the others.
 				if (!own.isInUse && view?.isInUse && view.id === own.id) resolve(true);
 				return view !== undefined;
@@ -150,7 +159,10 @@ export class StoreCheck {
 			Promise.all(responses).then((all) => resolve(!all.includes(false)), reject);
 		});
 		const views = this.#peers().flatMap((peer) => (this.#views.has(peer) ? [{ ...this.#views.get(peer)!, peer }] : []));
-		const [first] = [{ ...own, peer: this.#nodes.self }, ...views].sort(byPrecedence);
+		const hosts = new Set(
+			this.#runtime.nodes().flatMap(({ instance = "", threads }) => (threads > 0 ? [instance] : [])),
+		);
+		const [first] = [{ ...own, peer: this.#nodes.self }, ...views].sort(byPrecedence(hosts));
 		if (first!.id === own.id) this.#useOwnStore();
 		else if (first!.id !== this.#otherId) {
 			this.#otherId = first!.id;
@@ -194,11 +206,16 @@ export class StoreCheck {
 	}
 }
 
-const byPrecedence = (one: StoreView, other: StoreView): number =>
-	Number(other.isInUse) - Number(one.isInUse) ||
-	Number(other.hasThreads) - Number(one.hasThreads) ||
-	one.createdAt - other.createdAt ||
-	(one.id < other.id ? -1 : 1);
+type PeerView = StoreView & { readonly peer: string };
+
+/** @param hosts the nodes with threads */
+const byPrecedence =
+	(hosts: ReadonlySet<string>) =>
+	(one: PeerView, other: PeerView): number =>
+		Number(other.isInUse) - Number(one.isInUse) ||
+		Number(hosts.has(other.peer)) - Number(hosts.has(one.peer)) ||
+		one.createdAt - other.createdAt ||
+		(one.id < other.id ? -1 : 1);
 
 const describe = (self: string, other: string): string =>
-	`node ${self} uses a different actor store than node ${other}, so it does not host keyed actors with persistent state, and some reminders do not fire; give all nodes the same actors.store and actors.namespace`;
+	`node ${self} uses a different actor store than node ${other}, so it does not host keyed actors with persistent state; give all nodes the same actors.store and actors.namespace`;
