@@ -34,7 +34,9 @@ export async function setup(project: TestProject): Promise<void> {
 	if (spawnSync("cargo", ["--version"]).status !== 0) missing.push("cargo");
 	const runs = (folder: string): boolean =>
 		project.vitest.state.getPaths().some((path) => path.startsWith(join(project.config.root, folder)));
-	if (runs("tests/windows/") && !existsSync("/usr/bin/wine")) missing.push("wine", "wine64");
+	// Without the preloader, Linux sometimes puts the heap of a new process on a page that Wine needs, and the process does not start.
+	if (runs("tests/windows/") && !existsSync("/usr/lib/wine/wine64-preloader"))
+		missing.push("wine", "wine64", "wine64-preloader");
 	installDebianPackages(...missing, ...(hasPythonGrpc() ? [] : PYTHON_PACKAGES));
 	installFromCondaForge("minio", "minio-server");
 	installFromCondaForge("grpcurl");

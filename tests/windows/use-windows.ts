@@ -64,7 +64,7 @@ export function useWindows(...packages: string[]): Windows {
 		startProcess(prefix, options, ["wine", `${NODE_FOLDER}\\node.exe`, ...args]);
 	const node = (...args: string[]) => nodeWith({ cwd: path("") }, ...args);
 	vi.setConfig({ testTimeout: TIMEOUT_MS });
-	beforeEach(({ skip }) => skip(!hasWine, "missing wine on x64: apt-get install wine wine64"));
+	beforeEach(({ skip }) => skip(!hasWine, "missing wine on x64: apt-get install wine wine64 wine64-preloader"));
 	beforeAll(async () => {
 		if (!hasWine) return;
 		prefix = mkdtempSync(join(tmpdir(), "skein-wine-"));
