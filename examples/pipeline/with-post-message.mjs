@@ -1,7 +1,7 @@
 /** The same three stages with `postMessage`. Each frame is copied from thread to thread. */
 import { isMainThread, MessageChannel, parentPort, Worker } from "node:worker_threads";
 
-/** The highest number of frames under way, so that they do not fill the memory. */
+/** The highest number of frames in flight, so that they do not fill the memory. */
 const WINDOW = 64;
 
 /** @typedef {{ stage: string, from?: MessagePort, to: MessagePort, frames: number, samples: number }} Start */

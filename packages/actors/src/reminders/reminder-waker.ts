@@ -97,7 +97,7 @@ export class ReminderWaker implements Waker {
 			if (await this.#stored.exist()) {
 				for (const shard of this.#owned()) shard.poll();
 				// The only reminders may be in the share of a node with another store, and then no activation would find that out.
-				void this.#storeCheck.compare();
+				this.#storeCheck.start();
 			} else if (!isAlone) this.#pollIn(POLL_MS);
 			this.#failedPolls = 0;
 		} catch (error) {

@@ -64,7 +64,7 @@ export class StoreCheck {
 	/** Called before an activation on this node. Resolves with a refusal if the actor must not save here. */
 	async admit(entry: string): Promise<Refusal | undefined> {
 		if (this.#isInUse) return undefined;
-		const isCertain = await this.compare();
+		const isCertain = await this.#compare();
 		if (this.#otherId === undefined) {
 			this.#isInUse ||= isCertain;
 			void this.#watch();
@@ -76,6 +76,13 @@ export class StoreCheck {
 				this.#views.get(instance)?.id === this.#otherId && threads > 0 && (functions?.has(entry) ?? true),
 		);
 		return host && { message: describe(self!.name, host.name), refusedBy: this.#nodes.self };
+	}
+
+	/** Compares with the present members, and from then on with those that join. Later calls do nothing. */
+	start(): void {
+		if (this.#isWatching) return;
+		void this.#compare();
+		void this.#watch();
 	}
 
 	/** False if that member is known to have another store than this node. */
@@ -116,7 +123,7 @@ export class StoreCheck {
 
 	#learn(peer: string, view: StoreView): void {
 		this.#remember(peer, view);
-		if (view.id !== this.#ownId) void this.compare();
+		if (view.id !== this.#ownId) void this.#compare();
 	}
 
 	#remember(peer: string, view: StoreView): void {
@@ -125,8 +132,8 @@ export class StoreCheck {
 		if (wasShared && !this.isSharedWith(peer)) this.#onOtherStore();
 	}
 
-	/** Compares once for each set of members. Resolves with true if the result is certain, and never rejects. */
-	compare(): Promise<boolean> {
+	/** Compares once for each set of members. */
+	#compare(): Promise<boolean> {
 		const { clock } = this.#runtime;
 		const members = this.#nodes.members().sort().join();
 		const last = this.#comparison;
