@@ -255,10 +255,11 @@ export class ActorService implements NodeService {
 		const { states, isPartial = false } = this.hosted.discarded;
 		warnOfDiscarded({ states, isPartial: isPartial && this.#hadKeyedActors });
 		this.#deadLetters?.close();
-		this.#waker?.close();
+		const released = this.#waker?.close();
 		this.#home?.close();
 		this.#topics?.close();
 		if (!this.#identities?.count) await this.#events?.logs.save();
+		await released;
 		await (await this.#store?.catch(() => undefined))?.states.close();
 	}
 }

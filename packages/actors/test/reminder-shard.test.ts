@@ -42,7 +42,7 @@ it.each([
 		};
 		vi.mocked(warn).mockClear();
 		for (const shard of [page.shard, page.shard + 1].map((number) => new ReminderShard(number, options))) {
-			onTestFinished(() => shard.close());
+			onTestFinished(() => shard.drain());
 			shard.poll();
 		}
 		const pass = async (): Promise<void> => {

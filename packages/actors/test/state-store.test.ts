@@ -1,5 +1,5 @@
 // All stores have to pass these tests.
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { link, mkdir, mkdtemp, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -49,6 +49,17 @@ it("a file of a state is alone in its directory, whatever became of its writers"
 	const first = await store.save("a", text("one"), 0);
 	await Promise.all([store.save("a", text("two"), first!), store.save("a", text("three"), first!)]);
 	expect(await readdir(join(folder, "alone/a"))).toEqual(["2"]);
+});
+
+it("F8: a file store does not change its directory after it is closed", async () => {
+	const store = await openStore({ store: `file:${folder}/closed`, login: {} });
+	const revision = await store.save("deleted", text("one"), 0);
+	const writes = Promise.all([store.save("saved", text("one"), 0), store.delete("deleted", revision!)]);
+	await store.close();
+	const files = readdirSync(join(folder, "closed"), { recursive: true });
+	await writes;
+	await expect(store.save("late", text("one"), 0)).rejects.toMatchObject({ code: "SKEIN_RUNTIME_CLOSED" });
+	expect(readdirSync(join(folder, "closed"), { recursive: true })).toEqual(files);
 });
 
 it("a write that fails leaves no temporary file behind", async () => {

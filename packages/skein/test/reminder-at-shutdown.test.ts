@@ -1,15 +1,16 @@
-// Tests a node that is told to stop just as it takes a due reminder from the store, in simulated time.
-import { setTimeout as wait } from "node:timers/promises";
+// Tests a node that is told to stop while it takes a due reminder from the store, or calls its method, in simulated time.
 import { expect, it } from "vitest";
 import { actor, actorOf, currentActor } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
-import { useFakeStore } from "./fake-store.js";
+import { type FakeStore, sleep, useFakeStore } from "./fake-store.js";
 
 class Alarm {
 	async set(): Promise<void> {
 		await currentActor<Alarm>().remind("ring", "5s");
 	}
-	ring(): void {}
+	ring(): Promise<void> {
+		return sleep(30_000);
+	}
 }
 actor(Alarm, { id: "shutdown/Alarm", module: import.meta.url });
 
@@ -18,19 +19,47 @@ const isLeased = (bytes: Uint8Array): boolean => Buffer.from(bytes).includes('"c
 /** How long the slow store needs for that write. */
 const LATENCY_MS = 500;
 
-it("a node that stops while it takes a reminder leaves it in the store without a lease", async () => {
+/** For each record with the reminder, whether that is leased. */
+const leasesIn = ({ states }: FakeStore): boolean[] =>
+	[...states.values()].flatMap(({ bytes }) =>
+		Buffer.from(bytes).includes('"method":"ring"') ? [isLeased(bytes)] : [],
+	);
+
+it.for([60_000, 0])("a node that stops within %i ms while it takes a reminder releases its lease", async (grace) => {
 	const store = useFakeStore();
 	let stopped: Promise<void> | undefined;
 	store.afterSave = async (bytes) => {
 		if (!isLeased(bytes)) return;
-		stopped ??= cluster.runtimeOf("node-1")!.shutdown({ grace: "1m" });
-		await wait(LATENCY_MS);
+		stopped ??= cluster.runtimeOf("node-1")!.shutdown({ grace });
+		await sleep(LATENCY_MS);
 	};
 	await using cluster = createTestCluster({ nodes: 1 });
 	await cluster.program.run(() => actorOf(Alarm, "ann").set());
 	await cluster.advance("2m");
 	expect(stopped).toBeDefined();
 	await stopped;
-	const tables = [...store.states.values()].filter(({ bytes }) => Buffer.from(bytes).includes('"method":"ring"'));
-	expect(tables.map(({ bytes }) => isLeased(bytes))).toEqual([false]);
+	expect(leasesIn(store)).toEqual([false]);
 });
+
+it.for([
+	{ saveTime: LATENCY_MS, isLeft: false },
+	{ saveTime: 3_600_000, isLeft: true },
+])(
+	"a node that stops during the method gives the store a moment to release the lease: %o",
+	async ({ saveTime, isLeft }) => {
+		const store = useFakeStore();
+		await using cluster = createTestCluster({ nodes: 1 });
+		await cluster.program.run(() => actorOf(Alarm, "ann").set());
+		await cluster.advance("10s");
+		expect(leasesIn(store)).toEqual([true]);
+		store.saveTime = saveTime;
+		let hasStopped = false;
+		const stopped = cluster
+			.runtimeOf("node-1")!
+			.shutdown()
+			.finally(() => (hasStopped = true));
+		await cluster.advance("10s");
+		expect([hasStopped, leasesIn(store)]).toEqual([true, [isLeft]]);
+		await stopped;
+	},
+);

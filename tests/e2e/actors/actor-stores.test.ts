@@ -112,7 +112,7 @@ it.for([1, 0])("K4: all reminders fire beside a node with another store and %i t
 	const keys = Array.from({ length: 30 }, (_, at) => String(at));
 	const earlier = await start("earlier", { actors });
 	await earlier.run(() => Promise.all(keys.map((key) => actorOf(Alarm, key).set())));
-	await earlier.shutdown();
+	await earlier.shutdown({ grace: "1m" });
 	const b = await start("b", { actors: { store: `file:${folder}/other` }, pool: { threads } });
 	const a = await start("a", { actors, discovery: { static: [b.address] } });
 	await expect.poll(() => a.nodes()).toHaveLength(2);

@@ -75,15 +75,11 @@ export class ReminderShard {
 
 	/** Resolves when the methods that were called have finished. No others are called any more. */
 	async drain(): Promise<void> {
-		this.close();
+		this.#isClosed = true;
+		this.#timer?.cancel();
 		// A poll in flight may have leased reminders already. Those leases must not outlive the node.
 		await this.#polled;
 		await Promise.all(Array.from(this.#calls.values(), ({ ended }) => ended));
-	}
-
-	close(): void {
-		this.#isClosed = true;
-		this.#timer?.cancel();
 	}
 
 	#pollIn(delay: number | undefined): void {

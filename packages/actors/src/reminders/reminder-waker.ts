@@ -3,7 +3,7 @@
  *
  * Version 1 is shared among all nodes, as 0.3.0 does it, and version 2 among those that know it. Nodes with another store take no share.
  */
-import { type Clock, errorMessage, type Timer } from "@skein/kernel";
+import { type Clock, errorMessage, type Timer, waitAtMost } from "@skein/kernel";
 import { findFunctionById } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
@@ -25,6 +25,9 @@ import { nameOfPage, type Page, pageOf, SHARD_COUNT, type StoredReminder } from 
 import { POLL_MS, ReminderShard, type ShardOptions, WARN_AFTER_POLLS } from "./reminder-shard.js";
 import type { StoredReminders } from "./stored-reminders.js";
 import { VersionChoice } from "./version-choice.js";
+
+/** How long a node that ends waits for the store to release its leases. Any that are left expire. */
+const RELEASE_TIMEOUT_MS = 2_000;
 
 export class ReminderWaker implements Waker {
 	readonly delivery: ReminderDelivery;
@@ -110,19 +113,24 @@ export class ReminderWaker implements Waker {
 
 	/** Resolves when the methods that were called have finished. No others are called any more. */
 	async drain(): Promise<void> {
-		this.close();
+		const finished = this.#stop();
 		// Other tasks may keep this node for long. A node that misses the notification takes its shards when this one has left.
 		const nodes = new NodeNames(this.#runtime, TAKE_SHARDS_ID);
 		const members = nodes.members();
 		if (members.includes(nodes.self))
 			for (const node of members) if (node !== nodes.self) void nodes.at(node).spawnFn(takeShards).outcome();
-		await Promise.all(this.#shards.map((shard) => shard.drain()));
+		await finished;
 	}
 
-	close(): void {
+	/** Called when the node's calls have ended, and before its store is closed. */
+	async close(): Promise<void> {
+		await waitAtMost(this.#clock, RELEASE_TIMEOUT_MS, this.#stop());
+	}
+
+	#stop(): Promise<unknown> {
 		this.#isClosed = true;
 		this.#timer?.cancel();
-		for (const shard of this.#shards) shard.close();
+		return Promise.all(this.#shards.map((shard) => shard.drain()));
 	}
 
 	#pollIn(delay: number): void {

@@ -12,10 +12,11 @@
  * F6  a full disk has no space for a directory, so a delete then goes without a claim. If a save races with it, both may report a conflict
  *     although the state is deleted.
  * F7  a delete that is killed after its commit leaves the state in its claim. The next load, save or delete of the name removes it.
+ * F8  `close` waits for the writes in flight, and later ones are refused. So the directory can be removed or copied afterwards.
  */
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
-import { link, mkdir, open, readdir, readFile, rename, rm, rmdir, unlink, writeFile } from "node:fs/promises";
+import { link, mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import {
 	backoff,
@@ -23,12 +24,29 @@ import {
 	realClock,
 	realRandom,
 	retryWhileOpen,
+	SkeinError,
 	type StateStore,
 	type StoredState,
 	syncDirectory,
 	wait,
+	waitAtMost,
 	withJitter,
 } from "@skein/kernel";
+import { RESPONSE_TIMEOUT_MS } from "@skein/kernel/database-client";
+import {
+	createDirectory,
+	ignoreGone,
+	isCode,
+	isGone,
+	namesIn,
+	remove,
+	removeIfEmpty,
+	removeRevision,
+	revisionsIn,
+	revisionsOf,
+	syncUnlessDeleted,
+	writeAndSync,
+} from "./state-files.js";
 
 const DELETED_DIRECTORY = ".deleted";
 const CLAIM_PREFIX = "claim-";
@@ -38,21 +56,19 @@ const DELETED_STATE_FILE = "deleted";
 const MAX_ATTEMPTS = 20;
 const MAX_DELAY_MS = 500;
 
-const isCode = (error: unknown, ...codes: string[]): boolean =>
-	codes.includes((error as NodeJS.ErrnoException).code ?? "");
-
-/** NFS reports ESTALE for an open file that another machine has removed. */
-const isGone = (error: unknown): boolean => isCode(error, "ENOENT", "ESTALE");
-
-function ignoreGone(error: unknown): void {
-	if (!isGone(error)) throw error;
-}
-
 export function openFileStore(root: string): StateStore {
+	const writes = new Set<Promise<unknown>>();
+	let isClosed = false;
+	const write = <T>(start: () => Promise<T>): Promise<T> => {
+		if (isClosed) return Promise.reject(new SkeinError("SKEIN_RUNTIME_CLOSED", `the actor store in ${root} is closed`));
+		const written = start().finally(() => writes.delete(written));
+		writes.add(written);
+		return written;
+	};
 	return {
 		load: (name) => load(join(root, name)),
-		save: (name, bytes, revision) => save(join(root, name), bytes, revision),
-		delete: (name, revision) => deleteState(join(root, name), revision),
+		save: (name, bytes, revision) => write(() => save(join(root, name), bytes, revision)),
+		delete: (name, revision) => write(() => deleteState(join(root, name), revision)),
 		async *names() {
 			const entries = await readdir(root, { withFileTypes: true }).catch((error: unknown) => {
 				if (isCode(error, "ENOENT")) return [];
@@ -60,7 +76,10 @@ export function openFileStore(root: string): StateStore {
 			});
 			for (const entry of entries) if (entry.isDirectory() && entry.name !== DELETED_DIRECTORY) yield entry.name;
 		},
-		close: async () => undefined,
+		async close() {
+			isClosed = true;
+			await waitAtMost(realClock, RESPONSE_TIMEOUT_MS, Promise.allSettled(writes));
+		},
 	};
 }
 
@@ -197,50 +216,3 @@ async function noteDeleted(directory: string, revision: number): Promise<void> {
 	await Promise.all([syncDirectory(directory), earlier.length === 0 && syncDirectory(dirname(directory))]);
 	for (const one of earlier) await removeRevision(directory, one);
 }
-
-/** Most paths are files, for which `rm` takes more system calls. */
-const remove = (path: string): Promise<void> =>
-	unlink(path).catch(() => retryWhileOpen(() => rm(path, { force: true, recursive: true })));
-
-const removeRevision = (directory: string, revision: number): Promise<void> =>
-	remove(join(directory, String(revision)));
-
-const removeIfEmpty = (directory: string): Promise<void> => rmdir(directory).catch(() => undefined);
-
-/** A later delete may have removed the directory already. */
-const syncUnlessDeleted = (directory: string): Promise<void> => syncDirectory(directory).catch(ignoreGone);
-
-/** Resolves when the file is on the disk. */
-async function writeAndSync(directory: string, path: string, bytes: Uint8Array): Promise<void> {
-	const create = () => open(path, "wx");
-	const file = await create().catch(async (error: unknown) => {
-		if (!isCode(error, "ENOENT")) throw error;
-		await createDirectory(directory);
-		return create();
-	});
-	try {
-		await file.writeFile(bytes);
-		await file.sync();
-	} finally {
-		await file.close();
-	}
-}
-
-/** Also creates the store's own directory and its parents, and syncs their names. */
-async function createDirectory(directory: string): Promise<void> {
-	const first = (await mkdir(dirname(directory), { recursive: true })) ?? directory;
-	// With `recursive`, Node.js reports a read-only file system as ENOENT.
-	await mkdir(directory).catch((error: unknown) => {
-		if (!isCode(error, "EEXIST")) throw error;
-	});
-	for (let created = dirname(directory); created.length >= first.length; created = dirname(created))
-		await syncDirectory(dirname(created));
-}
-
-/** Resolves with the revisions in the directory, from the first to the last. */
-const revisionsIn = async (directory: string): Promise<number[]> => revisionsOf(await namesIn(directory));
-
-const namesIn = async (directory: string): Promise<string[]> => (await readdir(directory).catch(ignoreGone)) ?? [];
-
-const revisionsOf = (names: readonly string[]): number[] =>
-	names.flatMap((name) => (/^\d+$/.test(name) ? [Number(name)] : [])).sort((a, b) => a - b);
