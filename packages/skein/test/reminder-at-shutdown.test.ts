@@ -1,5 +1,5 @@
 // Tests a node that is told to stop while it takes a due reminder from the store, or calls its method, in simulated time.
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { actor, actorOf, currentActor } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
 import { type FakeStore, sleep, useFakeStore } from "./fake-store.js";
@@ -9,7 +9,7 @@ class Alarm {
 		await currentActor<Alarm>().remind("ring", "5s");
 	}
 	ring(): Promise<void> {
-		return sleep(30_000);
+		return sleep(25_000);
 	}
 }
 actor(Alarm, { id: "shutdown/Alarm", module: import.meta.url });
@@ -63,3 +63,21 @@ it.for([
 		await stopped;
 	},
 );
+
+it.for([0, 1_000])("a reminder uses up no retry if shutdowns with a grace of %i ms interrupt it", async (grace) => {
+	using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	const store = useFakeStore();
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.program.run(() => actorOf(Alarm, "ann").set());
+	// The method has 8 retries.
+	for (let stops = 0; stops < 10; stops += 1) {
+		await cluster.advance("10s");
+		expect(leasesIn(store)).toEqual([true]);
+		await Promise.all([cluster.runtimeOf("node-1")!.shutdown({ grace }), cluster.advance("10s")]);
+		await cluster.kill("node-1");
+		await cluster.restart("node-1");
+	}
+	await cluster.advance("1m");
+	expect(leasesIn(store)).toEqual([]);
+	expect(warn.mock.calls.join()).not.toContain("the reminder for ring failed");
+});

@@ -1,6 +1,6 @@
 /**
  * Calls the method of a reminder that is due, and decides what is stored afterwards. A method that throws is retried with exponential backoff.
- * If it was not reached, it is retried forever.
+ * If it was not reached, or a shutdown has interrupted it, it is retried forever.
  */
 import { existsSync } from "node:fs";
 import { posix, sep } from "node:path";
@@ -31,6 +31,9 @@ const NOT_REACHED_CODES =
 /** The error of a call that the method has made to an actor that has ended is an error of the method. */
 const wasNotReached = (error: unknown, actor: string): boolean =>
 	isSkeinError(error) && NOT_REACHED_CODES.test(error.code) && (error.details.actor ?? actor) === actor;
+
+const wasInterrupted = (error: unknown): boolean =>
+	isSkeinError(error, "SKEIN_TASK_CANCELLED") && isSkeinError(error.cause, "SKEIN_RUNTIME_CLOSED");
 
 /** The same error may come from a call that the method has made. */
 const lacksMethod = (error: unknown, entry: string, method: string): boolean =>
@@ -67,7 +70,7 @@ export class ReminderDelivery {
 		} catch (error) {
 			if (isWithdrawn(error)) return undefined;
 			this.counts.failures += 1;
-			if (wasNotReached(error, id)) return postponed(reminder, RETRY_DELAY_MS, failures);
+			if (wasNotReached(error, id) || wasInterrupted(error)) return postponed(reminder, RETRY_DELAY_MS, failures);
 			const retry =
 				failures < MAX_FAILURES ? postponed(reminder, INITIAL_BACKOFF_MS * 4 ** failures, failures + 1) : undefined;
 			const regular = repeated(reminder);
