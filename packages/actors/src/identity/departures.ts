@@ -2,7 +2,8 @@
  * Moves keyed actors off this node: some to nodes that have joined, and all when this one drains, including those that nobody calls.
  *
  * D1  an actor of a draining node is activated elsewhere when it has ended here, and the number of concurrent activations is bounded.
- * D2  the node does not wait for actors that no other node takes. Their next call activates them.
+ * D2  the node does not wait for actors that no other node takes. Their next call activates them. A subscriber may never be called, so
+ *     its activation is requested in any case.
  * D3  an actor whose state cannot be saved stays, and is counted.
  */
 import { type Clock, LinkedQueue, wait } from "@skein/kernel";
@@ -30,7 +31,7 @@ import { NEWEST_TIMEOUT_MS } from "./node-choice.js";
 import type { NodeNames } from "./node-names.js";
 import { Rebalancer } from "./rebalancer.js";
 import type { Releases } from "./releases.js";
-import { retryWithOwner } from "./retry-with-owner.js";
+import { MAX_ATTEMPTS, retryWithOwner } from "./retry-with-owner.js";
 
 export interface DeparturesOptions {
 	readonly runtime: Runtime;
@@ -43,6 +44,8 @@ export interface DeparturesOptions {
 	readonly activations: ReadonlyMap<string, Promise<number>>;
 	/** False if that member has another actor store, to which no state would follow. */
 	readonly sharesStore: (member: string) => boolean;
+	/** Whether subscriptions of the actor wait here for its next activation. */
+	readonly isSubscriber: (id: string) => boolean;
 	readonly ownerOf: (id: string) => string;
 	/** Called when an actor has moved from here to that node. */
 	readonly onMoved: (node: string, reason: string) => void;
@@ -191,15 +194,15 @@ export class Departures {
 	}
 
 	async #activate(id: string, classes: Map<string, ClassProgress>): Promise<void> {
-		const { nodes, here, clock } = this.#options;
+		const { nodes, isSubscriber, clock } = this.#options;
 		const { id: entry, module } = learnClass(identityOf(id)!.entry);
 		const progress = classes.get(entry) ?? { moved: 0, hasTimedOut: false };
 		classes.set(entry, progress);
-		if (progress.hasTimedOut || !nodes.hasOthers) return;
-		const activated = here.find({ id, module, isMissed: true }).then(
-			(address) => {
+		if ((progress.hasTimedOut && !isSubscriber(id)) || !nodes.hasOthers) return;
+		const activated = this.#findNextNode({ id, module, isMissed: true }).then(
+			(node) => {
 				progress.moved += 1;
-				return this.#reportMove(id, address!.node);
+				return this.#reportMove(id, node);
 			},
 			// The next caller tries again, and gets the error.
 			() => true,
@@ -211,6 +214,15 @@ export class Departures {
 			waited = moved === progress.moved ? waited + POLL_MS : 0;
 		}
 		progress.hasTimedOut = true;
+	}
+
+	/** An owner may respond with an address that was reported before the actor ended. No message would find that out, so this asks again. */
+	async #findNextNode(lookup: ActorLookup): Promise<string> {
+		for (let attempt = 1, before: string | undefined; ; attempt += 1) {
+			const { node, isNew } = (await this.#options.here.find(lookup))!;
+			if (isNew || node === before || attempt === MAX_ATTEMPTS) return node;
+			before = node;
+		}
 	}
 
 	/** Asks the owner of the id to let the actor move from here to another node, if the scheduler would place it there. */

@@ -43,7 +43,7 @@ export interface IdentitiesOptions extends Pick<EarlierTellsOptions, "onTellsLef
 	/** Called when `hosts(id)` has changed. `isLost` says that the thread of the actor has died. */
 	readonly onChange: (id: string, isLost: boolean) => void;
 	readonly storeCheck: StoreCheck;
-	readonly handovers: Pick<Handovers, "takeOver" | "announce">;
+	readonly handovers: Pick<Handovers, "takeOver" | "announce" | "hasParked">;
 	/** `actors.maxActive`, if it is set. */
 	readonly maxActive: number | undefined;
 	/** Makes the actors here, or one of them, check their revisions for this many milliseconds and once after that. */
@@ -105,6 +105,7 @@ export class Identities implements IdentityHandlers {
 			nodes: this.#nodes,
 			releases,
 			here: this,
+			isSubscriber: (id) => handovers.hasParked(id),
 			sharesStore: (member) => storeCheck.isSharedWith(member),
 			activations,
 			ownerOf: (id) => this.#directory.ownerOf(id),

@@ -181,6 +181,10 @@ export class Handovers implements HandoverHandlers {
 		}
 	}
 
+	hasParked(actor: string): boolean {
+		return this.#parked.has(actor);
+	}
+
 	list(actor: string): readonly ParkedView[] {
 		return (
 			this.#parked
