@@ -44,6 +44,24 @@ function collect(subscription: Subscription<number>): number[] {
 	return received;
 }
 
+it.each(["node-2", "node-3"])("a program misses no value if %s stops too, and it learns that late", async (other) => {
+	await using cluster = createTestCluster({ nodes: 3 });
+	await cluster.advance("5s");
+	const ticks = topic<number>("ticks");
+	const subscription = cluster.program.run(() => ticks.subscribe());
+	const received = collect(subscription);
+	await cluster.advance("1s");
+	cluster.delay("program", other, 150);
+	const stopped = ["node-1", other].map((node) => cluster.runtimeOf(node)!.shutdown({ grace: "10s" }));
+	const sent = Array.from({ length: 120 }, (_, at) => at);
+	for (const value of sent) {
+		void cluster.program.run(() => ticks.publish(value));
+		await cluster.advance(17);
+	}
+	await Promise.all([...stopped, cluster.advance("10s")]);
+	expect([received, subscription.dropped]).toEqual([sent, 0]);
+});
+
 it("values that are missed in a partition are counted for their topic when it heals", async () => {
 	await using cluster = createTestCluster({ nodes: 2 });
 	await cluster.advance("5s");

@@ -11,17 +11,31 @@ import {
 	type FeedValues,
 	followTopic,
 	openFeed,
+	type Position,
 	readPositions,
 	resumeFeed,
 	subscribeTopic,
 	unfollowTopic,
 } from "./topic-calls.js";
-import { openFeedUpstream, openStreamsUpstream, type TopicNode, type Upstream } from "./upstreams.js";
+import {
+	type FeedUpstream,
+	openFeedUpstream,
+	openStreamsUpstream,
+	type TopicNode,
+	type Upstream,
+} from "./upstreams.js";
 
 const RECONNECT_DELAY_MS = 100;
 
 /** What a node offers is unknown until it is linked. */
 const hasFeeds = ({ functions }: NodeView): boolean => functions?.has(FEED_ID) ?? true;
+
+/** A paused feed that is ready to take over. */
+interface Successor {
+	readonly name: string;
+	readonly feed: FeedUpstream;
+	readonly positions: readonly Position[];
+}
 
 export class Relay {
 	readonly receiver: FeedReceiver;
@@ -88,16 +102,21 @@ export class Relay {
 			await streams.closed;
 			return streams;
 		}
-		let node = this.#connect(withFeeds);
+		const node = this.#connect(withFeeds);
+		let { name } = node;
 		let feed = this.#use(openFeedUpstream(node, this.receiver));
 		while ((await feed.stopping) && this.#upstream === feed) {
-			const others = this.#findNodes().filter((one) => hasFeeds(one) && !one.draining && one.name !== node.name);
-			if (others.length === 0) break;
 			const previous = feed;
-			node = this.#connect(others, true);
-			feed = this.#use(openFeedUpstream(node, this.receiver));
+			const next = await this.#findSuccessor(name);
+			if (next === undefined) {
+				// Without an upstream, the last subscription has ended meanwhile.
+				if (this.#upstream === undefined) previous.close();
+				await previous.closed;
+				return this.#upstream;
+			}
+			({ name, feed } = next);
 			try {
-				await previous.handOver(feed);
+				await previous.handOver(feed, next.positions);
 			} catch {
 				// One of the nodes is lost, so the program connects again as after any loss.
 				return feed;
@@ -107,6 +126,24 @@ export class Relay {
 		}
 		await feed.closed;
 		return feed;
+	}
+
+	/** Tries each other node once, because one may be stopping, too. The present feed keeps delivering meanwhile. */
+	async #findSuccessor(stopping: string): Promise<Successor | undefined> {
+		const tried = new Set([stopping]);
+		while (this.#upstream !== undefined) {
+			const others = this.#findNodes().filter((one) => hasFeeds(one) && !one.draining && !tried.has(one.name));
+			if (others.length === 0) break;
+			const node = this.#connect(others, true);
+			tried.add(node.name);
+			const feed = this.#use(openFeedUpstream(node, this.receiver));
+			try {
+				return { name: node.name, feed, positions: await feed.readPositions() };
+			} catch {
+				feed.close();
+			}
+		}
+		return undefined;
 	}
 
 	#use<U extends Upstream>(upstream: U): U {

@@ -32,9 +32,10 @@ export interface FeedUpstream extends Upstream {
 	readonly stopping: Promise<boolean>;
 	/**
 	 * Ends this feed, and resumes the paused one with the next value.
+	 * @param positions those of the next feed's node
 	 * @throws if one of the nodes is lost meanwhile
 	 */
-	handOver(next: FeedUpstream): Promise<void>;
+	handOver(next: FeedUpstream, positions: readonly Position[]): Promise<void>;
 	/** Resolves with the positions of the node once it follows the topics of all subscriptions. */
 	readPositions(): Promise<readonly Position[]>;
 	resume(): PromiseLike<void>;
@@ -77,9 +78,9 @@ export function openFeedUpstream(node: TopicNode, receiver: FeedReceiver): FeedU
 	return {
 		closed,
 		stopping,
-		async handOver(next) {
+		async handOver(next, positions) {
 			// The node may exit before it responds, so only the last item of the feed counts.
-			node.endFeed(await next.readPositions()).then(undefined, () => stream.abort());
+			node.endFeed(positions).then(undefined, () => stream.abort());
 			await closed;
 			if (!hasEnded) throw new SkeinError("SKEIN_TASK_LOST", "the feed has ended before its handover");
 			await next.resume();
