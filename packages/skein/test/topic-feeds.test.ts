@@ -1,8 +1,9 @@
 // Tests that the subscriptions of a program move to another node, and that missed values are counted, in simulated time.
 import { realmFunctions } from "@skein/registry";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { type Subscription, topic } from "../src/index.js";
+import { distributed, type Subscription, topic } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
+import { sleep } from "./fake-store.js";
 
 it.each(["node-1", "node-2"])(
 	"a program gets each value once and in order while its node stops, if %s gets them later",
@@ -44,23 +45,30 @@ function collect(subscription: Subscription<number>): number[] {
 	return received;
 }
 
-it.each(["node-2", "node-3"])("a program misses no value if %s stops too, and it learns that late", async (other) => {
-	await using cluster = createTestCluster({ nodes: 3 });
-	await cluster.advance("5s");
-	const ticks = topic<number>("ticks");
-	const subscription = cluster.program.run(() => ticks.subscribe());
-	const received = collect(subscription);
-	await cluster.advance("1s");
-	cluster.delay("program", other, 150);
-	const stopped = ["node-1", other].map((node) => cluster.runtimeOf(node)!.shutdown({ grace: "10s" }));
-	const sent = Array.from({ length: 120 }, (_, at) => at);
-	for (const value of sent) {
-		void cluster.program.run(() => ticks.publish(value));
-		await cluster.advance(17);
-	}
-	await Promise.all([...stopped, cluster.advance("10s")]);
-	expect([received, subscription.dropped]).toEqual([sent, 0]);
-});
+const work = distributed({ id: "topic-feeds/work", module: import.meta.url }, (time: number) => sleep(time));
+
+it.each(["node-2", "node-3"].flatMap((node) => [0, 900].map((time) => [node, time] as const)))(
+	"a program misses no value if %s stops too, within %i ms, and it learns that late",
+	async (other, time) => {
+		await using cluster = createTestCluster({ nodes: 3 });
+		await cluster.advance("5s");
+		const ticks = topic<number>("ticks");
+		const subscription = cluster.program.run(() => ticks.subscribe());
+		const received = collect(subscription);
+		await cluster.advance("1s");
+		cluster.delay("program", other, 150);
+		void cluster.runtimeOf(other)!.place().onNode(other).spawnFn(work, time);
+		await cluster.advance(1);
+		const stopped = ["node-1", other].map((node) => cluster.runtimeOf(node)!.shutdown({ grace: "10s" }));
+		const sent = Array.from({ length: 120 }, (_, at) => at);
+		for (const value of sent) {
+			void cluster.program.run(() => ticks.publish(value));
+			await cluster.advance(17);
+		}
+		await Promise.all([...stopped, cluster.advance("10s")]);
+		expect([received, subscription.dropped]).toEqual([sent, 0]);
+	},
+);
 
 it("values that are missed in a partition are counted for their topic when it heals", async () => {
 	await using cluster = createTestCluster({ nodes: 2 });

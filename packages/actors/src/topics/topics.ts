@@ -9,7 +9,7 @@
  * P6  a node that stops asks programs to move their feeds to other nodes, and waits for that.
  * P7  values that do not reach a subscription count as dropped once a later position of their series does.
  */
-import { isClusterNode, wait } from "@skein/kernel";
+import { isClusterNode, SkeinError, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import type { RunningTask } from "@skein/runtime/seam";
 import { identityOf } from "../identity/identity.js";
@@ -69,7 +69,6 @@ export class Topics {
 	readonly #publisher: Publisher;
 	/** The subscriptions that a program has created while it has no node. */
 	#withoutNode: Set<Subscription> | undefined;
-	#isStopping = false;
 	/** Resolves when the subscriptions that were requested here have started. */
 	#started: Promise<unknown> = Promise.resolve();
 
@@ -128,8 +127,12 @@ export class Topics {
 		signal: AbortSignal,
 		isPaused?: boolean,
 	): AsyncGenerator<readonly FeedItem[], void, never> {
+		const { draining } = this.#runtime.nodes()[0]!;
+		// The node may not be waiting for this feed, so it could end in the middle of the handover.
+		if (isPaused === true && draining)
+			throw new SkeinError("SKEIN_NODE_DRAINING", "the node is shutting down, and takes over no subscriptions");
 		const feed = new Feed(this.#subscribers, this.#positions, isPaused);
-		if (this.#isStopping) feed.notify("stopping");
+		if (draining) feed.notify("stopping");
 		this.feeds.set(id, feed);
 		try {
 			yield* feed.read(signal);
@@ -151,7 +154,6 @@ export class Topics {
 	async drainFeeds(): Promise<void> {
 		const { clock } = this.#runtime;
 		const deadline = clock.now() + FEED_TIMEOUT_MS;
-		this.#isStopping = true;
 		for (const feed of this.feeds.values()) feed.notify("stopping");
 		while (this.feeds.size > 0 && this.#hasSuccessor && clock.now() < deadline) await wait(clock, POLL_MS);
 	}

@@ -36,7 +36,7 @@ export interface FeedUpstream extends Upstream {
 	 * @throws if one of the nodes is lost meanwhile
 	 */
 	handOver(next: FeedUpstream, positions: readonly Position[]): Promise<void>;
-	/** Resolves with the positions of the node once it follows the topics of all subscriptions. */
+	/** Resolves with the positions of the node once it follows the topics of all subscriptions. Rejects if it has refused the feed. */
 	readPositions(): Promise<readonly Position[]>;
 	resume(): PromiseLike<void>;
 }
@@ -86,7 +86,7 @@ export function openFeedUpstream(node: TopicNode, receiver: FeedReceiver): FeedU
 			await next.resume();
 		},
 		async readPositions() {
-			await Promise.all(Array.from(ids.values(), ({ followed }) => followed));
+			await Promise.all([opened, ...Array.from(ids.values(), ({ followed }) => followed)]);
 			return node.readPositions();
 		},
 		resume: () => node.resumeFeed(),
