@@ -32,6 +32,8 @@ it("stays readable with 500 nodes and 100,000 tasks", async (context) => {
 	await rows.filter({ hasText: "greet" }).waitFor();
 	expect(await rows.count()).toBe(1);
 	await page.getByRole("link", { name: "Cluster" }).click();
+	// These come late and make the header higher, which would move another node under the pointer.
+	for (const late of ["#rate", "#health"]) await page.locator(`${late}:not(:empty)`).waitFor();
 	await page.getByRole("button", { name: "n-498, ready" }).hover();
 	await page.getByRole("article").filter({ hasText: "n-498" }).waitFor();
 	expect(await page.locator("#zones button").count()).toBe(500);
