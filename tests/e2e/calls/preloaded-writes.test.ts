@@ -15,7 +15,7 @@ const FILES = {
 	"job.mjs": `import { writeFileSync } from "node:fs";
 import { distributed } from "skein";
 export const flags = () => process.env.NODE_OPTIONS;
-export const job = distributed({ id: "job", module: import.meta.url }, () => (writeFileSync("task.txt", "task"), flags()));`,
+export const job = distributed({ id: "job", module: import.meta.url }, () => (writeFileSync("task.txt", "task"), console.error("the task ran"), flags()));`,
 	"app.mjs": `import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { spawnFn } from "skein";
 import { flags, job } from "./job.mjs";
@@ -30,8 +30,14 @@ it.each([
 	[[], "--max-old-space-size=500 -r ./first.cjs"],
 ])("a preloaded module does not empty the program's files in a thread: %j %s", async (flags, NODE_OPTIONS) => {
 	using project = userProject(FILES);
-	const options = { cwd: project.folder, env: { ...process.env, NODE_OPTIONS } };
+	const options = { cwd: project.folder, env: { ...process.env, NODE_OPTIONS, SKEIN_POOL_THREADS: "1" } };
 	const { stdout, stderr } = await runCommand(process.execPath, [...flags, "app.mjs"], options);
 	expect(stdout, stderr).toBe("true head row,0 row,row,row,task\n");
-	expect(new Set(stderr.match(/(?<=first\.[cm]js:)\d(?=.*isMainThread)/g))).toEqual(new Set(["2", "3", "4"]));
+	// The program may exit as soon as it has the result, so a warning after the task could be lost.
+	expect(stderr.match(/(?<=first\.[cm]js:)\d(?=.*isMainThread)|the task ran/g)).toEqual([
+		"2",
+		"3",
+		"4",
+		"the task ran",
+	]);
 });

@@ -134,8 +134,9 @@ function guardBun(): void {
 /** Takes over from `guard-preloads.cts`, if that was loaded. */
 function endPreloadGuard(): void {
 	const key = Symbol.for("skein.preloadWarnings");
+	// They wait until the thread's logs are set up. By the next tick its first task may have finished, and the program exited.
 	for (const message of new Set<string>(Reflect.get(globalThis, key)))
-		process.nextTick(warnAtOnce, "SKEIN_NODE_SURROUNDINGS", message);
+		queueMicrotask(() => warnAtOnce("SKEIN_NODE_SURROUNDINGS", message));
 	Reflect.deleteProperty(globalThis, key);
 }
 

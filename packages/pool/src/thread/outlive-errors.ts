@@ -13,6 +13,7 @@ import { inspect } from "node:util";
 import { parentPort } from "node:worker_threads";
 import { errorMessage, nextTurn, realClock, type Timer } from "@skein/kernel";
 import { LEAVES } from "../channel-messages.js";
+import { warnAtOnce } from "../disposal.js";
 import { failCreation } from "./local-values.js";
 import { noteLostWrite } from "./pending-writes.js";
 import { currentTaskStore } from "./running-task.js";
@@ -40,11 +41,7 @@ function settle(error: unknown): void {
 	// An abort cuts off the writes of its task on purpose.
 	if (task?.aborted !== true) noteLostWrite(error);
 	const whose = task === undefined ? "outside of any task" : `in ${task.function}, whose task ${task.id} had finished`;
-	process.emitWarning(`unhandled error ${whose}: ${errorMessage(error)}`, {
-		type: "SkeinWarning",
-		code: "SKEIN_TASK_UNAWAITED",
-		detail: inspect(error),
-	});
+	warnAtOnce("SKEIN_TASK_UNAWAITED", `unhandled error ${whose}: ${errorMessage(error)}`, inspect(error));
 	if (task !== undefined) return;
 	failCreation(error);
 	if (importing === undefined) leave();
