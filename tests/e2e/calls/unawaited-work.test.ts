@@ -46,6 +46,31 @@ it.each(["left behind", "shut down", "recycled"])(
 	},
 );
 
+it.each(["", "await runtime.shutdown();", "process.exit();"])(
+	"a warning that a task emits last is printed before its thread ends: %s",
+	async (end) => {
+		// Node.js prints it in the next tick. The tick before that one lasts until the program has the result, and then some more.
+		const app = `import { createRuntime, distributed } from "skein";
+import { existsSync, writeFileSync } from "node:fs";
+export const work = distributed(() => {
+	process.nextTick(() => {
+		while (!existsSync("done"));
+		for (const end = Date.now() + 200; Date.now() < end; );
+	});
+	process.emitWarning("careful");
+});
+const runtime = await createRuntime();
+await runtime.spawnFn(work);
+writeFileSync("done", "");
+${end}`;
+		using project = userProject({ "app.js": app });
+		expect(await project.node("app.js")).toMatchObject({
+			code: 0,
+			stderr: expect.stringContaining("Warning: careful"),
+		});
+	},
+);
+
 describe("a write that no task awaits", () => {
 	const writing = (statement: string, end = "") => ({
 		"app.js": `import { spawn } from "node:child_process";

@@ -5,12 +5,14 @@
  * X2  no other listener is called. A module adds its listener in every thread, and one that overwrites a report or removes a
  *     directory would undo the program's work. A listener in the program's own code gets a warning.
  * X3  the buffers of `pino.destination` are flushed. Pino adds a listener for that only on the main thread.
+ * X4  a thread that has emitted a warning is waited for, too. Node.js prints it in the next tick, when the program may have its result.
  */
 import { type EventEmitter, errorMonitor, once } from "node:events";
 import { inspect } from "node:util";
 import { type CallSite, captureCallSite, readCallSite } from "@skein/registry";
 import { warnAtOnce } from "../disposal.js";
 import { findCallingPlace } from "./calling-place.js";
+import { wrap } from "./pending-writes.js";
 
 const SKEIN = new URL("../..", import.meta.url).href;
 const PINO = /[\\/]node_modules[\\/](?:pino|on-exit-leak-free)[\\/]/;
@@ -44,6 +46,14 @@ export function watchExitListeners(word: Int32Array): void {
 	process.on("removeListener", (event: string | symbol, listener: Listener) => {
 		if (event === "exit") listeners.delete(listener);
 	});
+	wrap(process, "emitWarning", (call, args) => {
+		askForLastTurn();
+		return call(args);
+	});
+}
+
+function askForLastTurn(): void {
+	if (hasListeners !== undefined) Atomics.store(hasListeners, 0, 1);
 }
 
 /** What is used of sonic-boom, the writer behind `pino.destination`. */
@@ -65,7 +75,7 @@ export const flushedAtExit = (SonicBoom: new () => Destination): unknown =>
 			const { write } = destination;
 			destination.write = (data) => {
 				buffering.add(destination);
-				if (hasListeners !== undefined) Atomics.store(hasListeners, 0, 1);
+				askForLastTurn();
 				return write.call(destination, data);
 			};
 			const forget = (): boolean => buffering.delete(destination);
