@@ -12,9 +12,7 @@ import {
 	tell,
 } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
-
-/** On the machines of a test cluster, `setTimeout` follows the virtual clock. */
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+import { sleep } from "./virtual-sleep.js";
 
 class Order {
 	readonly items = actorState<number[]>([]);

@@ -13,7 +13,8 @@ import {
 	tell,
 } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
-import { type FakeStore, sleep, useFakeStore } from "./fake-store.js";
+import { type FakeStore, useFakeStore } from "./fake-store.js";
+import { sleep } from "./virtual-sleep.js";
 
 let store: FakeStore;
 beforeEach(() => {

@@ -2,11 +2,10 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { type ActorRef, actor, actorOf, actorState, currentActor, currentTask, stopActor } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
+import { sleep } from "./virtual-sleep.js";
 
 /** A class that is declared again under its id replaces the earlier one, as in an update of the node. */
 const release = (id: string) => ({ id: `later/${id}`, module: import.meta.url });
-
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 class Ticker {
 	async start(): Promise<void> {

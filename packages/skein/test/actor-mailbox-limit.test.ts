@@ -2,7 +2,8 @@
 import { expect, it, vi } from "vitest";
 import { type ActorRef, actor, actorOf, actorState, currentActor, currentTask, tell } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
-import { type FakeStore, sleep, useFakeStore } from "./fake-store.js";
+import { type FakeStore, useFakeStore } from "./fake-store.js";
+import { sleep } from "./virtual-sleep.js";
 
 const MAILBOX = 10;
 const BURST = Array.from({ length: 5 * MAILBOX }, (_, item) => item);

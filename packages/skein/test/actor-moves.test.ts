@@ -16,7 +16,8 @@ import {
 	topic,
 } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
-import { type FakeStore, sleep, useFakeStore } from "./fake-store.js";
+import { type FakeStore, useFakeStore } from "./fake-store.js";
+import { sleep } from "./virtual-sleep.js";
 
 let store: FakeStore;
 beforeEach(() => {

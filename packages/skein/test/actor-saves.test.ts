@@ -2,7 +2,8 @@
 import { expect, it } from "vitest";
 import { type ActorRef, type ActorState, actor, actorLog, actorOf, actorState, stopActor } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
-import { sleep, useFakeStore } from "./fake-store.js";
+import { useFakeStore } from "./fake-store.js";
+import { sleep } from "./virtual-sleep.js";
 
 class Order {
 	readonly note = actorState<unknown>("");

@@ -5,8 +5,7 @@ import { callAt, findCurrentTask } from "@skein/runtime/seam";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { actor, actorOf, actorState, currentTask, stopActor, tell } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
-
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+import { sleep } from "./virtual-sleep.js";
 
 class List {
 	readonly #items: number[] = [];

@@ -4,8 +4,9 @@ import { createSeededRandom } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
 import { actorOf, eventsOf, tell } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
-import { type FakeStore, sleep, useFakeStore } from "./fake-store.js";
+import { type FakeStore, useFakeStore } from "./fake-store.js";
 import { Alarm, items, ledgerAt, Relay, rung, Subscriber } from "./slow-store-actors.js";
+import { sleep } from "./virtual-sleep.js";
 
 const [FIRST = 1, LAST = FIRST] = (process.env.SKEIN_TEST_STORE_SEEDS ?? "1-3").split("-").map(Number);
 /** These have found a fault. With 114, the lookup that should activate a subscriber on another node got its earlier address. */

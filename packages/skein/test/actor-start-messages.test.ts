@@ -3,9 +3,7 @@ import { UNSCHEDULABLE } from "@skein/kernel";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { actor, actorOf, currentActor, tell } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
-
-/** On the machines of a test cluster, `setTimeout` follows the virtual clock. */
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+import { sleep } from "./virtual-sleep.js";
 
 /** What all instances have handled. */
 let added: number[] = [];

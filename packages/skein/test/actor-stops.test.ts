@@ -2,9 +2,7 @@
 import { beforeEach, expect, it } from "vitest";
 import { actor, currentActor, spawnActor, stopActor, supervise, tell, watchActor } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
-
-/** On the machines of a test cluster, `setTimeout` follows the virtual clock. */
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+import { sleep } from "./virtual-sleep.js";
 
 let log: unknown[] = [];
 beforeEach(() => {

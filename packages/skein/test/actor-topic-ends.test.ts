@@ -12,9 +12,8 @@ import {
 	topic,
 } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
+import { sleep } from "./virtual-sleep.js";
 
-/** For code on the nodes, whose time is simulated. */
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 const range = (length: number): number[] => Array.from({ length }, (_, at) => at);
 const publish = (count: number) => Promise.all(range(count).map((at) => topic("ticks").publish(at)));
 

@@ -2,6 +2,7 @@
 import type { StateStore, StoredState } from "@skein/kernel";
 import { stateStores } from "@skein/runtime/seam";
 import { onTestFinished, vi } from "vitest";
+import { sleep } from "./virtual-sleep.js";
 
 /** A hook may throw to fail the request. */
 export interface FakeStore {
@@ -15,9 +16,6 @@ export interface FakeStore {
 	/** Called when the bytes are stored and the response is still missing. */
 	afterSave?: ((bytes: Uint8Array) => unknown) | undefined;
 }
-
-/** For code on the machines of a test cluster, where `setTimeout` follows the virtual clock. */
-export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** All nodes use the store until the current test ends. */
 export function useFakeStore(): FakeStore {

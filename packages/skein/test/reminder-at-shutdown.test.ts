@@ -2,7 +2,8 @@
 import { expect, it, vi } from "vitest";
 import { actor, actorOf, currentActor } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
-import { type FakeStore, sleep, useFakeStore } from "./fake-store.js";
+import { type FakeStore, useFakeStore } from "./fake-store.js";
+import { sleep } from "./virtual-sleep.js";
 
 class Alarm {
 	async set(): Promise<void> {

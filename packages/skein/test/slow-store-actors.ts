@@ -10,7 +10,7 @@ import {
 	tell,
 	topic,
 } from "../src/index.js";
-import { sleep } from "./fake-store.js";
+import { sleep } from "./virtual-sleep.js";
 
 /** The keys of the alarms whose reminder has finished. */
 export const rung: Set<string> = new Set();

@@ -4,9 +4,9 @@ import { heldBytes } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { currentTask, distributed, place } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
+import { sleep } from "./virtual-sleep.js";
 
 const module = import.meta.url;
-const sleep = (milliseconds: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, milliseconds));
 
 const quick = distributed({ id: "stopped/quick", module }, (): object => ({}));
 const polite = distributed({ id: "stopped/polite", module, idempotent: true }, async (): Promise<void> => {

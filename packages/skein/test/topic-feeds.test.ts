@@ -3,7 +3,7 @@ import { realmFunctions } from "@skein/registry";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { distributed, type Subscription, topic } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
-import { sleep } from "./fake-store.js";
+import { sleep } from "./virtual-sleep.js";
 
 it.each(["node-1", "node-2"])(
 	"a program gets each value once and in order while its node stops, if %s gets them later",
