@@ -1,7 +1,7 @@
 // Tests that keyed actors which only listen to a topic leave a stopping node, in simulated time. No call would activate them again.
 import { expect, it, vi } from "vitest";
 import { actor, actorOf, topic } from "../src/index.js";
-import { createTestCluster } from "../src/testing.js";
+import { createTestCluster, type TestCluster } from "../src/testing.js";
 import { useFakeStore } from "./fake-store.js";
 
 const prices = topic<number>("subscriber-moves/prices");
@@ -21,19 +21,47 @@ class Quote {
 }
 actor(Quote, { id: "subscriber-moves/Quote", module: import.meta.url, idleTimeout: 0 });
 
+async function subscribe(cluster: TestCluster, count: number): Promise<void> {
+	await cluster.advance("5s");
+	received.clear();
+	for (let key = 0; key < count; key += 1) received.set(String(key), []);
+	await cluster.program.run(() => Promise.all([...received.keys()].map((key) => actorOf(Quote, key).ping())));
+}
+
+/** Publishes a value each second. Resolves with the number of subscribers that have not received exactly these. */
+async function countIncomplete(cluster: TestCluster, onSecond?: (second: number) => void): Promise<number> {
+	const published = Array.from({ length: 30 }, (_, price) => price);
+	for (const price of published) {
+		onSecond?.(price);
+		await Promise.all([cluster.program.run(() => prices.publish(price)), cluster.advance("1s")]);
+	}
+	return [...received.values()].filter((values) => values.join() !== published.join()).length;
+}
+
 it("all subscribers continue, although there are many and the store takes seconds to load one", async () => {
 	using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
 	const store = useFakeStore();
 	await using cluster = createTestCluster({ nodes: 2, seed: 1 });
-	await cluster.advance("5s");
-	for (let key = 0; key < 600; key += 1) received.set(String(key), []);
-	await cluster.program.run(() => Promise.all([...received.keys()].map((key) => actorOf(Quote, key).ping())));
+	await subscribe(cluster, 600);
 	store.loadTime = 3_000;
 	const stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "30s" });
-	const published = Array.from({ length: 30 }, (_, price) => price);
-	for (const price of published)
-		await Promise.all([cluster.program.run(() => prices.publish(price)), cluster.advance("1s")]);
+	expect(await countIncomplete(cluster)).toBe(0);
 	await stopped;
-	expect([...received.values()].filter((values) => values.join() !== published.join()).length).toBe(0);
 	expect(warn.mock.calls.join()).not.toContain("missed");
+});
+
+it.for([2, 3])("all subscribers continue, although the store is down when one of %i nodes stops", async (nodes) => {
+	using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	const store = useFakeStore();
+	await using cluster = createTestCluster({ nodes, seed: 1 });
+	await subscribe(cluster, 600);
+	store.isDown = true;
+	let loads = 0;
+	store.beforeLoad = () => (loads += store.isDown ? 1 : 0);
+	const stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "30s" });
+	expect(await countIncomplete(cluster, (second) => (store.isDown = second < 20))).toBe(0);
+	await stopped;
+	expect(warn.mock.calls.join()).not.toContain("missed");
+	// One attempt for each subscriber that moves, and then a few each second.
+	expect(loads).toBeLessThan(1_000);
 });

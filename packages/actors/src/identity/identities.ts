@@ -28,6 +28,7 @@ import { missingMethods } from "./outdated-nodes.js";
 import { OwnerClaims } from "./owner-claims.js";
 import { Releases } from "./releases.js";
 import { MAX_ATTEMPTS, MAX_DELAY_MS } from "./retry-with-owner.js";
+import { SubscriberRetries } from "./subscriber-retries.js";
 import type { TellsReport } from "./tell-reports.js";
 
 /** Activations that share this object also share the check that the node can take them. */
@@ -70,6 +71,7 @@ export class Identities implements IdentityHandlers {
 	readonly #limit: ActiveLimit | undefined;
 	readonly #claims = new OwnerClaims();
 	readonly #memberWatch: MemberWatch;
+	readonly #retries: SubscriberRetries;
 	/** The actors that are active or activating here, with the numbers of their threads. Orleans calls this the catalog. */
 	readonly #activations = new Map<string, Promise<number>>();
 
@@ -97,6 +99,8 @@ export class Identities implements IdentityHandlers {
 			activations,
 		});
 		this.#directory = this.#owner.directory;
+		const isSubscriber = (id: string): boolean => handovers.hasParked(id);
+		this.#retries = new SubscriberRetries({ clock, isSubscriber, activate: (lookup) => this.find(lookup) });
 		this.departures = new Departures({
 			runtime,
 			clock,
@@ -105,7 +109,7 @@ export class Identities implements IdentityHandlers {
 			nodes: this.#nodes,
 			releases,
 			here: this,
-			isSubscriber: (id) => handovers.hasParked(id),
+			isSubscriber,
 			sharesStore: (member) => storeCheck.isSharedWith(member),
 			activations,
 			ownerOf: (id) => this.#directory.ownerOf(id),
@@ -237,7 +241,10 @@ export class Identities implements IdentityHandlers {
 		const request = { id, entry, module, words: LOCAL_PLACEMENT, restart: undefined };
 		const { changes } = this.#memberWatch;
 		await this.#handovers.takeOver(id);
-		const saved = await this.#load(id);
+		const saved = await this.#load(id).catch((error: unknown) => {
+			this.#retries.add(id, module);
+			throw error;
+		});
 		this.#partition.check();
 		this.#refuseIfDraining();
 		const address = await this.#home.make(request, saved, this.#load).catch((error: unknown) => {
