@@ -5,8 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Bucket } from "@nats-io/kv/internal";
 import { retryWhileOpen, type StateStore, syncDirectory } from "@skein/kernel";
-import { startNatsServer, stateStoreConformance } from "@skein/testkit";
+import { createVirtualClock, startNatsServer, stateStoreConformance } from "@skein/testkit";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { openFileStore } from "../src/state/file-store.js";
 import { openStore } from "../src/state/open-store.js";
 
 vi.mock("@skein/kernel", async (importOriginal) => {
@@ -60,6 +61,20 @@ it("F8: a file store does not change its directory after it is closed", async ()
 	await writes;
 	await expect(store.save("late", text("one"), 0)).rejects.toMatchObject({ code: "SKEIN_RUNTIME_CLOSED" });
 	expect(readdirSync(join(folder, "closed"), { recursive: true })).toEqual(files);
+});
+
+it("F8: a file store warns if it is closed while its disk does not respond", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	const clock = createVirtualClock();
+	const store = openFileStore(join(folder, "stuck"), clock);
+	vi.mocked(link).mockReturnValueOnce(new Promise(() => undefined));
+	const { length } = vi.mocked(link).mock.calls;
+	void store.save("a", text("one"), 0);
+	await expect.poll(() => vi.mocked(link).mock.calls.length).toBe(length + 1);
+	const closed = store.close();
+	clock.advance(20_000);
+	await closed;
+	expect(warn.mock.calls.join()).toMatch(/stuck.* has not finished its writes within 20 s/);
 });
 
 it("a write that fails leaves no temporary file behind", async () => {

@@ -20,6 +20,7 @@ import { link, mkdir, readdir, readFile, rename, writeFile } from "node:fs/promi
 import { basename, dirname, join } from "node:path";
 import {
 	backoff,
+	type Clock,
 	keepAliveUntil,
 	realClock,
 	realRandom,
@@ -56,7 +57,7 @@ const DELETED_STATE_FILE = "deleted";
 const MAX_ATTEMPTS = 20;
 const MAX_DELAY_MS = 500;
 
-export function openFileStore(root: string): StateStore {
+export function openFileStore(root: string, clock: Clock = realClock): StateStore {
 	const writes = new Set<Promise<unknown>>();
 	let isClosed = false;
 	const write = <T>(start: () => Promise<T>): Promise<T> => {
@@ -78,7 +79,9 @@ export function openFileStore(root: string): StateStore {
 		},
 		async close() {
 			isClosed = true;
-			await waitAtMost(realClock, RESPONSE_TIMEOUT_MS, Promise.allSettled(writes));
+			if (await waitAtMost(clock, RESPONSE_TIMEOUT_MS, Promise.allSettled(writes))) return;
+			const message = `the actor store in ${root} has not finished its writes within ${RESPONSE_TIMEOUT_MS / 1_000} s, and is closed without them; check that disk`;
+			process.emitWarning(message, { type: "SkeinWarning" });
 		},
 	};
 }
