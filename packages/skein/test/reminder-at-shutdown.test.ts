@@ -1,6 +1,6 @@
 // Tests a node that is told to stop while it takes a due reminder from the store, or calls its method, in simulated time.
 import { expect, it, vi } from "vitest";
-import { actor, actorOf, currentActor } from "../src/index.js";
+import { actor, actorOf, currentActor, SkeinError } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
 import { type FakeStore, useFakeStore } from "./fake-store.js";
 import { sleep } from "./virtual-sleep.js";
@@ -81,4 +81,24 @@ it.for([0, 1_000])("a reminder uses up no retry if shutdowns with a grace of %i 
 	await cluster.advance("1m");
 	expect(leasesIn(store)).toEqual([]);
 	expect(warn.mock.calls.join()).not.toContain("the reminder for ring failed");
+});
+
+class Relay {
+	async set(): Promise<void> {
+		await currentActor<Relay>().remind("pass", "5s");
+	}
+	/** As a call does that it makes through another runtime, which has been shut down. */
+	pass(): void {
+		const cause = new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime is closed");
+		throw new SkeinError("SKEIN_TASK_CANCELLED", "the task was cancelled", { cause });
+	}
+}
+actor(Relay, { id: "shutdown/Relay", module: import.meta.url });
+
+it("a method that throws the error of another shutdown has failed", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.program.run(() => actorOf(Relay, "ann").set());
+	await cluster.advance("10s");
+	expect(warn.mock.calls.join()).toContain("the reminder for pass failed");
 });

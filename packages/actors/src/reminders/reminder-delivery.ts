@@ -8,7 +8,7 @@ import { pathToFileURL } from "node:url";
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage, findExecutable, isSkeinError, realDate, SkeinError } from "@skein/kernel";
 import { findFunctionById, type RegisteredFunction } from "@skein/registry";
-import type { Runtime } from "@skein/runtime";
+import type { JoinHandle, Runtime } from "@skein/runtime";
 import { learnClass } from "../actor-call.js";
 import { IdentityActor } from "../identity/actor-of.js";
 import { identityOf } from "../identity/identity.js";
@@ -32,8 +32,9 @@ const NOT_REACHED_CODES =
 const wasNotReached = (error: unknown, actor: string): boolean =>
 	isSkeinError(error) && NOT_REACHED_CODES.test(error.code) && (error.details.actor ?? actor) === actor;
 
-const wasInterrupted = (error: unknown): boolean =>
-	isSkeinError(error, "SKEIN_TASK_CANCELLED") && isSkeinError(error.cause, "SKEIN_RUNTIME_CLOSED");
+/** The method may also throw such an error, from a call of its own. */
+const wasInterrupted = (call: JoinHandle<unknown> | undefined, error: unknown): boolean =>
+	call?.status === "cancelled" && isSkeinError(error) && isSkeinError(error.cause, "SKEIN_RUNTIME_CLOSED");
 
 /** The same error may come from a call that the method has made. */
 const lacksMethod = (error: unknown, entry: string, method: string): boolean =>
@@ -60,17 +61,19 @@ export class ReminderDelivery {
 		const { entry, key } = identityOf(id)!;
 		this.counts.attempts += 1;
 		this.counts.lateSeconds += Math.max(0, realDate() - due) / 1_000;
+		let call: JoinHandle<unknown> | undefined;
 		try {
 			const actor = await this.#findActor(reminder);
 			const { limits } = actor;
 			reminder = { ...reminder, limits };
 			const calls = limits?.reentrant?.includes(method) === true ? actor.others : actor.calls;
 			const head = ["call", id, method, chainOfReminder(reminder.number)] as const;
-			await calls.spawnFn(actor.entryOf(method), head, ...(decodeState(args) as unknown[]));
+			call = calls.spawnFn(actor.entryOf(method), head, ...(decodeState(args) as unknown[]));
+			await call;
 		} catch (error) {
 			if (isWithdrawn(error)) return undefined;
 			this.counts.failures += 1;
-			if (wasNotReached(error, id) || wasInterrupted(error)) return postponed(reminder, RETRY_DELAY_MS, failures);
+			if (wasNotReached(error, id) || wasInterrupted(call, error)) return postponed(reminder, RETRY_DELAY_MS, failures);
 			const retry =
 				failures < MAX_FAILURES ? postponed(reminder, INITIAL_BACKOFF_MS * 4 ** failures, failures + 1) : undefined;
 			const regular = repeated(reminder);
