@@ -65,3 +65,23 @@ it.for([2, 3])("all subscribers continue, although the store is down when one of
 	// One attempt for each subscriber that moves, and then a few each second.
 	expect(loads).toBeLessThan(1_000);
 });
+
+// With 1,200 on the other node, a round of retries takes longer than a parked subscription waits.
+it.for([
+	[2, 2_400],
+	[3, 60],
+] as const)(
+	"a long outage of the store causes a warning and no loss (%i nodes, %i subscribers)",
+	async ([nodes, count]) => {
+		using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+		const store = useFakeStore();
+		await using cluster = createTestCluster({ nodes, seed: 1 });
+		await subscribe(cluster, count);
+		store.isDown = true;
+		const stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "30s" });
+		await cluster.advance("150s");
+		await stopped;
+		expect(warn.mock.calls.join()).toContain("cannot be activated after a move: the store is down");
+		expect(await countIncomplete(cluster, (second) => (store.isDown = second < 5))).toBe(0);
+	},
+);

@@ -44,7 +44,7 @@ export interface IdentitiesOptions extends Pick<EarlierTellsOptions, "onTellsLef
 	/** Called when `hosts(id)` has changed. `isLost` says that the thread of the actor has died. */
 	readonly onChange: (id: string, isLost: boolean) => void;
 	readonly storeCheck: StoreCheck;
-	readonly handovers: Pick<Handovers, "takeOver" | "announce" | "hasParked">;
+	readonly handovers: Pick<Handovers, "takeOver" | "renew" | "announce" | "hasParked">;
 	/** `actors.maxActive`, if it is set. */
 	readonly maxActive: number | undefined;
 	/** Makes the actors here, or one of them, check their revisions for this many milliseconds and once after that. */
@@ -100,7 +100,8 @@ export class Identities implements IdentityHandlers {
 		});
 		this.#directory = this.#owner.directory;
 		const isSubscriber = (id: string): boolean => handovers.hasParked(id);
-		this.#retries = new SubscriberRetries({ clock, isSubscriber, activate: (lookup) => this.find(lookup) });
+		const renew = (id: string): void => handovers.renew(id);
+		this.#retries = new SubscriberRetries({ clock, isSubscriber, renew, activate: (lookup) => this.find(lookup) });
 		this.departures = new Departures({
 			runtime,
 			clock,
@@ -242,7 +243,7 @@ export class Identities implements IdentityHandlers {
 		const { changes } = this.#memberWatch;
 		await this.#handovers.takeOver(id);
 		const saved = await this.#load(id).catch((error: unknown) => {
-			this.#retries.add(id, module);
+			this.#retries.add(id, module, error);
 			throw error;
 		});
 		this.#partition.check();

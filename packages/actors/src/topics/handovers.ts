@@ -38,7 +38,7 @@ const POLL_MS = 50;
 interface Parked {
 	readonly id: SubscriptionId;
 	readonly subscription: ActorSubscription;
-	readonly expiry: Timer;
+	expiry: Timer;
 }
 
 /** Decides which subscriptions receive values. */
@@ -183,6 +183,15 @@ export class Handovers implements HandoverHandlers {
 
 	hasParked(actor: string): boolean {
 		return this.#parked.has(actor);
+	}
+
+	/** Restarts the timeout of the actor's parked subscriptions. */
+	renew(actor: string): void {
+		for (const parked of this.#parked.get(actor) ?? []) {
+			parked.expiry.cancel();
+			parked.expiry = this.#runtime.clock.schedule(PARKED_TIMEOUT_MS, () => this.#discard(parked));
+		}
+		void this.announce(actor);
 	}
 
 	list(actor: string): readonly ParkedView[] {
