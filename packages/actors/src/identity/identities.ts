@@ -1,5 +1,5 @@
 /** The keyed (virtual) actors of one node. It locates them for callers on this node, owns a share of the directory, and hosts some of the actors. */
-import { backoff, type Clock, isClusterNode, SkeinError, type StateStore, wait } from "@skein/kernel";
+import { type Clock, SkeinError, type StateStore } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { PartitionGuard } from "@skein/runtime/seam";
 import type { ActorHome } from "../actor-home.js";
@@ -11,23 +11,20 @@ import { Departures } from "./departures.js";
 import type { ActivationAddress, Directory, Entry, OwnerResponse } from "./directory.js";
 import { DirectoryOwner } from "./directory-owner.js";
 import { EarlierTells, type EarlierTellsOptions } from "./earlier-tells.js";
-import { entryOf, identityOf, unreachableActor } from "./identity.js";
+import { entryOf, identityOf } from "./identity.js";
 import {
 	type ActorLookup,
-	askOwner,
 	FIND_ID,
 	type FoundActor,
 	forgetIdentity,
 	type IdentityHandlers,
 	type Move,
 } from "./identity-calls.js";
+import { locateActor } from "./locate-actor.js";
 import { MemberWatch } from "./member-watch.js";
-import { isLastNodeError } from "./node-choice.js";
 import { NodeNames, ownersAmong } from "./node-names.js";
-import { missingMethods } from "./outdated-nodes.js";
 import { OwnerClaims } from "./owner-claims.js";
 import { Releases } from "./releases.js";
-import { MAX_ATTEMPTS, MAX_DELAY_MS } from "./retry-with-owner.js";
 import { SubscriberRetries } from "./subscriber-retries.js";
 import type { TellsReport } from "./tell-reports.js";
 
@@ -121,30 +118,8 @@ export class Identities implements IdentityHandlers {
 		this.#memberWatch = new MemberWatch(runtime, { ...watched, revalidate, onChange: () => this.#onMembersChanged() });
 	}
 
-	async find(lookup: ActorLookup): Promise<FoundActor | undefined> {
-		await this.#runtime.settled;
-		let { isMissed } = lookup;
-		for (let attempt = 1; ; attempt += 1) {
-			const owner = this.#directory.ownerOf(lookup.id);
-			try {
-				const { isOwner, spot: address, isNew } = await this.#ask(owner, { ...lookup, isMissed });
-				if (isOwner && address === undefined) return undefined;
-				const node = address && this.#nodes.nameOf(address.host);
-				if (node !== undefined) {
-					const lacks = missingMethods(this.#runtime.nodes(), identityOf(lookup.id)!.entry, node);
-					const more = { ...(lacks.length > 0 && { lacks }), ...(isNew && { isNew }) };
-					return { node, key: address!.key, home: node, generation: 0, ...more };
-				}
-				// The node of the actor is gone, and the entry may be older than that.
-				isMissed ||= address !== undefined;
-			} catch (error) {
-				if (isLastNodeError(error) && this.#nodes.isLeaving(this.#nodes.self)) throw error;
-				const mayRetry = !this.#nodes.members().includes(owner) || this.#owner.wasInterrupted(owner, error);
-				if (attempt >= MAX_ATTEMPTS || !mayRetry) throw error;
-			}
-			if (attempt >= MAX_ATTEMPTS) throw unreachableActor(lookup.id);
-			await wait(this.#clock, backoff(attempt, 1, MAX_DELAY_MS));
-		}
+	find(lookup: ActorLookup): Promise<FoundActor | undefined> {
+		return locateActor(lookup, { runtime: this.#runtime, clock: this.#clock, nodes: this.#nodes, local: this.#owner });
 	}
 
 	own(lookup: ActorLookup): Promise<OwnerResponse> {
@@ -221,12 +196,6 @@ export class Identities implements IdentityHandlers {
 		}
 		await this.earlierTells.handOver(owner, (id) => ownerAmong(id) === owner);
 		return [...entries];
-	}
-
-	#ask(owner: string, lookup: ActorLookup): PromiseLike<OwnerResponse> {
-		if (owner === this.#nodes.self) return this.own(lookup);
-		const isFromNode = isClusterNode(this.#runtime.nodes()[0]!);
-		return this.#nodes.at(owner).spawnFn(askOwner, { ...lookup, members: this.members, isFromNode });
 	}
 
 	/** Resolves with the arguments for an instance. All actors share this function, because their home retains it. */
