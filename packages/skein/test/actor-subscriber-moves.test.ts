@@ -85,3 +85,18 @@ it.for([
 		expect(await countIncomplete(cluster, (second) => (store.isDown = second < 5))).toBe(0);
 	},
 );
+
+it("subscribers that wait for the store leave a second node that stops", async () => {
+	using _ = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	const store = useFakeStore();
+	await using cluster = createTestCluster({ nodes: 3, seed: 1 });
+	await subscribe(cluster, 600);
+	const stops: Promise<unknown>[] = [];
+	const incomplete = await countIncomplete(cluster, (second) => {
+		store.isDown = second < 22;
+		if (second === 0 || second === 8)
+			stops.push(cluster.runtimeOf(`node-${stops.length + 1}`)!.shutdown({ grace: "30s" }));
+	});
+	await Promise.all(stops);
+	expect(incomplete).toBe(0);
+});

@@ -46,6 +46,8 @@ export interface DeparturesOptions {
 	readonly sharesStore: (member: string) => boolean;
 	/** Whether subscriptions of the actor wait here for its next activation. */
 	readonly isSubscriber: (id: string) => boolean;
+	/** The subscribers that have come from another node, and whose states could not be loaded yet. */
+	readonly waiting: () => Iterable<string>;
 	readonly ownerOf: (id: string) => string;
 	/** Called when an actor has moved from here to that node. */
 	readonly onMoved: (node: string, reason: string) => void;
@@ -104,7 +106,7 @@ export class Departures {
 	/** The node ends, and its actors do. Resolves when they live on other nodes. */
 	async follow(): Promise<void> {
 		const ids = [...(await this.#byThread([...this.#options.activations.keys()])).values()].flat();
-		await this.#activateElsewhere(ids);
+		await this.#activateElsewhere([...ids, ...this.#options.waiting()]);
 	}
 
 	/**

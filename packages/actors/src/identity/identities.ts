@@ -108,6 +108,7 @@ export class Identities implements IdentityHandlers {
 			releases,
 			here: this,
 			isSubscriber,
+			waiting: () => this.#retries.ids,
 			sharesStore: (member) => storeCheck.isSharedWith(member),
 			activations,
 			ownerOf: (id) => this.#directory.ownerOf(id),

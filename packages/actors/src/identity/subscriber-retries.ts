@@ -33,6 +33,11 @@ export class SubscriberRetries {
 		this.#options = options;
 	}
 
+	/** The subscribers that wait for their next attempt. */
+	get ids(): readonly string[] {
+		return [...this.#failed.keys()].filter(this.#options.isSubscriber);
+	}
+
 	/** Called each time that the store fails an activation. Other failures are not retried, because they would likely repeat. */
 	add(id: string, module: string | undefined, error: unknown): void {
 		if (!this.#options.isSubscriber(id)) return;
