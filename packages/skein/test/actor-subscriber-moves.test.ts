@@ -100,3 +100,28 @@ it("subscribers that wait for the store leave a second node that stops", async (
 	await Promise.all(stops);
 	expect(incomplete).toBe(0);
 });
+
+it.for(["retries", "calls"])(
+	"%s activate waiting subscribers on a node that has joined since, without loss",
+	async (by) => {
+		using _ = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+		const store = useFakeStore();
+		await using cluster = createTestCluster({ nodes: 2, seed: 1 });
+		await subscribe(cluster, 200);
+		store.isDown = true;
+		await Promise.all([cluster.runtimeOf("node-1")!.shutdown({ grace: "30s" }), cluster.advance("5s")]);
+		// The retries in flight are slow, so the calls come before the next ones.
+		if (by === "calls") store.loadTime = 10_000;
+		const calls: PromiseLike<unknown>[] = [];
+		const incomplete = await countIncomplete(cluster, (second) => {
+			if (second === 2) {
+				cluster.restart("node-1");
+				Object.assign(store, { isDown: false, loadTime: 0 });
+			}
+			if (second === 5 && by === "calls")
+				cluster.program.run(() => calls.push(...[...received.keys()].map((key) => actorOf(Quote, key).ping())));
+		});
+		await Promise.all(calls);
+		expect(incomplete).toBe(0);
+	},
+);

@@ -41,7 +41,7 @@ export interface IdentitiesOptions extends Pick<EarlierTellsOptions, "onTellsLef
 	/** Called when `hosts(id)` has changed. `isLost` says that the thread of the actor has died. */
 	readonly onChange: (id: string, isLost: boolean) => void;
 	readonly storeCheck: StoreCheck;
-	readonly handovers: Pick<Handovers, "takeOver" | "renew" | "announce" | "hasParked">;
+	readonly handovers: Pick<Handovers, "takeOver" | "renew" | "announce" | "announceAll" | "hasParked">;
 	/** `actors.maxActive`, if it is set. */
 	readonly maxActive: number | undefined;
 	/** Makes the actors here, or one of them, check their revisions for this many milliseconds and once after that. */
@@ -96,9 +96,7 @@ export class Identities implements IdentityHandlers {
 			activations,
 		});
 		this.#directory = this.#owner.directory;
-		const isSubscriber = (id: string): boolean => handovers.hasParked(id);
-		const renew = (id: string): void => handovers.renew(id);
-		this.#retries = new SubscriberRetries({ clock, isSubscriber, renew, activate: (lookup) => this.find(lookup) });
+		this.#retries = new SubscriberRetries({ clock, handovers, activate: (lookup) => this.find(lookup) });
 		this.departures = new Departures({
 			runtime,
 			clock,
@@ -107,7 +105,7 @@ export class Identities implements IdentityHandlers {
 			nodes: this.#nodes,
 			releases,
 			here: this,
-			isSubscriber,
+			isSubscriber: (id) => handovers.hasParked(id),
 			waiting: () => this.#retries.ids,
 			sharesStore: (member) => storeCheck.isSharedWith(member),
 			activations,
@@ -216,6 +214,7 @@ export class Identities implements IdentityHandlers {
 			this.#retries.add(id, module, error);
 			throw error;
 		});
+		this.#retries.delete(id);
 		this.#partition.check();
 		this.#refuseIfDraining();
 		const address = await this.#home.make(request, saved, this.#load).catch((error: unknown) => {
@@ -261,6 +260,7 @@ export class Identities implements IdentityHandlers {
 	/** Entries move as soon as nodes join and leave. */
 	#onMembersChanged(): void {
 		this.#directory.sync().catch(() => undefined);
+		this.#handovers.announceAll();
 		this.departures.rebalancer.onMembersChanged();
 	}
 }

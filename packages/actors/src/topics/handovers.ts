@@ -162,6 +162,12 @@ export class Handovers implements HandoverHandlers {
 		await Promise.all(Array.from(sent.values(), ({ acknowledged }) => acknowledged));
 	}
 
+	/** Called when the members have changed, because a call may activate an actor on a node that has joined. */
+	announceAll(): void {
+		const byClass = new Map(Array.from(this.#parked.keys(), (actor) => [classOf(actor), actor]));
+		for (const actor of byClass.values()) void this.announce(actor);
+	}
+
 	expect(node: string, actor: string): void {
 		mapOf(this.#expected, actor).set(node, this.#runtime.clock.now() + ANNOUNCE_INTERVAL_MS + PARKED_TIMEOUT_MS);
 	}
