@@ -6,6 +6,8 @@ import { useFakeStore } from "./fake-store.js";
 
 const prices = topic<number>("subscriber-moves/prices");
 const received = new Map<string, number[]>();
+/** What the latest activation of each subscriber has counted. */
+const dropped = new Map<string, number>();
 
 class Quote {
 	readonly #prices = prices.subscribe();
@@ -13,7 +15,10 @@ class Quote {
 		void this.#follow(key);
 	}
 	async #follow(key: string): Promise<void> {
-		for await (const price of this.#prices) received.get(key)!.push(price);
+		for await (const price of this.#prices) {
+			received.get(key)!.push(price);
+			dropped.set(key, this.#prices.dropped);
+		}
 	}
 	ping(): Promise<void> {
 		return this.#prices.ready;
@@ -125,3 +130,28 @@ it.for(["retries", "calls"])(
 		expect(incomplete).toBe(0);
 	},
 );
+
+it.for([
+	["miss nothing", 0],
+	["count what they miss while the publisher cannot reach it", 3_000],
+] as const)("subscribers that move to a node that has only just started %s", async ([, unreachableFor]) => {
+	useFakeStore();
+	await using cluster = createTestCluster({ nodes: 2, seed: 1 });
+	await Promise.all([cluster.runtimeOf("node-2")!.shutdown(), cluster.advance("1s")]);
+	await subscribe(cluster, 1);
+	await cluster.program.run(() => prices.publish(0));
+	await cluster.advance("10s");
+	cluster.cut("program", "node-2");
+	cluster.restart("node-2");
+	let published = 1;
+	let stopped: Promise<unknown> | undefined;
+	for (let time = 0; time < 10_000; time += 20) {
+		if (time === unreachableFor) cluster.heal();
+		if (time === 100) stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "30s" });
+		cluster.program.run(() => void prices.publish(published++));
+		await cluster.advance(20);
+	}
+	await stopped;
+	const missed = published - received.get("0")!.length;
+	expect([missed > 0, dropped.get("0")]).toEqual([unreachableFor > 0, missed]);
+});

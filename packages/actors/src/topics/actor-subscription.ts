@@ -8,11 +8,19 @@ export class ActorSubscription extends Subscription {
 	received: ReadonlyMap<string, Position> = new Map();
 	/** What has arrived here while the earlier values are being fetched. */
 	#held: Parameters<ActorSubscription["push"]>[] | undefined;
+	/** The series that have not advanced here since the handover. This node may never have heard of them, and so sees no gap. */
+	#unconfirmed: Set<string> | undefined;
 
 	override push(value: Uint8Array | undefined, dropped = 0, position?: Position): void {
-		const ahead = position === undefined ? Infinity : position[1] - (this.received.get(position[0])?.[1] ?? 0);
 		if (this.#held !== undefined) this.#held.push([value, dropped, position]);
-		else if (ahead > 0) super.push(value, Math.min(dropped, countMissed(ahead, value)));
+		else if (position === undefined) super.push(value, dropped);
+		else {
+			const [series, sequence] = position;
+			const ahead = sequence - (this.received.get(series)?.[1] ?? 0);
+			if (ahead <= 0) return;
+			const gap = countMissed(ahead, value);
+			super.push(value, this.#unconfirmed?.delete(series) === true ? gap : Math.min(dropped, gap));
+		}
 	}
 
 	/** Discards the values so far. New ones wait until `release`. */
@@ -30,6 +38,8 @@ export class ActorSubscription extends Subscription {
 		this.#held = undefined;
 		this.received = new Map(positions.map((position) => [position[0], position]));
 		const gaps = heldFrom.map(([id, sequence]) => Math.max(0, sequence - (this.received.get(id)?.[1] ?? sequence)));
+		this.#unconfirmed = new Set(this.received.keys());
+		for (const [id] of heldFrom) this.#unconfirmed.delete(id);
 		this.prepend([values, gaps.reduce((sum, gap) => sum + gap, dropped)]);
 		// Publishers of 0.3.0 send no positions. The earlier node has received their values, too.
 		for (const [value, missed, position] of held) if (position !== undefined) this.push(value, missed, position);

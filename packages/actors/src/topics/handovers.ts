@@ -241,8 +241,10 @@ export class Handovers implements HandoverHandlers {
 		const subscription = this.#add(id);
 		// Through a relay it starts later.
 		await Promise.race([subscription.started, wait(this.#runtime.clock, PEER_TIMEOUT_MS)]);
+		const here = this.#receivers.positionsOf(subscription);
+		await here.awaitPublishers(positions);
 		subscription.hold();
-		const heldFrom = this.#receivers.positionsOf(subscription).latest(id.topic);
+		const heldFrom = here.latest(id.topic);
 		const values: Uint8Array[] = [];
 		let head = { count: backlog, positions };
 		try {

@@ -7,6 +7,8 @@ const MAX_SERIES = 50_000;
 const CATCH_UP_TIMEOUT_MS = 5_000;
 /** A value that was received this long ago is no longer in flight to another node. */
 const MAX_IN_FLIGHT_MS = 60_000;
+/** Within this time of its start, a node may not have links to all publishers. They hear of it through gossip. */
+const LINKING_TIMEOUT_MS = 1_000;
 const POLL_MS = 10;
 
 interface Series {
@@ -20,6 +22,7 @@ interface Series {
 
 export class Positions {
 	readonly #clock: Clock;
+	readonly #startedAt: number;
 	/** The most recently advanced one is last. */
 	readonly #series = new Map<string, Series>();
 	readonly #byTopic = new Map<string, Set<Series>>();
@@ -28,7 +31,8 @@ export class Positions {
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
-		this.#completeSince = clock.now();
+		this.#startedAt = clock.now();
+		this.#completeSince = this.#startedAt;
 	}
 
 	/**
@@ -76,8 +80,16 @@ export class Positions {
 	}
 
 	/** Resolves when this node has reached the positions, or after a timeout, because a publisher may have no link to it. */
-	async catchUp(positions: readonly Position[]): Promise<void> {
-		const deadline = this.#clock.now() + CATCH_UP_TIMEOUT_MS;
+	catchUp(positions: readonly Position[]): Promise<void> {
+		return this.#reach(positions, this.#clock.now() + CATCH_UP_TIMEOUT_MS);
+	}
+
+	/** Lets a node that has just started wait for the publishers of these series. Each sends its positions when it is linked. */
+	awaitPublishers(positions: readonly Position[]): Promise<void> {
+		return this.#reach(positions, this.#startedAt + LINKING_TIMEOUT_MS);
+	}
+
+	async #reach(positions: readonly Position[], deadline: number): Promise<void> {
 		while (!positions.every((position) => this.hasReached(position)) && this.#clock.now() < deadline)
 			await wait(this.#clock, POLL_MS);
 	}
