@@ -8,7 +8,7 @@ export class ActorSubscription extends Subscription {
 	received: ReadonlyMap<string, Position> = new Map();
 	/** What has arrived here while the earlier values are being fetched. */
 	#held: Parameters<ActorSubscription["push"]>[] | undefined;
-	/** The series that have not advanced here since the handover. This node may never have heard of them, and so sees no gap. */
+	/** The series that have not advanced here since the handover. This node may not know them, and so sees no gap. */
 	#unconfirmed: Set<string> | undefined;
 
 	override push(value: Uint8Array | undefined, dropped = 0, position?: Position): void {

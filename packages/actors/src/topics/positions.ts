@@ -7,7 +7,7 @@ const MAX_SERIES = 50_000;
 const CATCH_UP_TIMEOUT_MS = 5_000;
 /** A value that was received this long ago is no longer in flight to another node. */
 const MAX_IN_FLIGHT_MS = 60_000;
-/** Within this time of its start, a node may not have links to all publishers. They hear of it through gossip. */
+/** Within this time of its start, a node may not have links to all publishers. They learn of it through gossip. */
 const LINKING_TIMEOUT_MS = 1_000;
 const POLL_MS = 10;
 
