@@ -70,6 +70,29 @@ it.each(["node-2", "node-3"].flatMap((node) => [0, 900].map((time) => [node, tim
 	},
 );
 
+it.each([200, 300, 400, 500])(
+	"a program misses no value of a distant publisher if its node stops %i ms after the next one has started",
+	async (stopAt) => {
+		await using cluster = createTestCluster({ nodes: 3, seed: 1 });
+		await Promise.all([cluster.runtimeOf("node-2")!.shutdown(), cluster.advance("5s")]);
+		const ticks = topic<number>("ticks");
+		const subscription = cluster.program.run(() => ticks.subscribe());
+		const received = collect(subscription);
+		await cluster.advance("11s");
+		for (const other of ["node-1", "node-2", "program"]) cluster.delay("node-3", other, 150);
+		cluster.restart("node-2");
+		const sent = Array.from({ length: 200 }, (_, at) => at);
+		let stopped: Promise<unknown> | undefined;
+		for (const value of sent) {
+			if (value * 10 === stopAt) stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "10s" });
+			void cluster.runtimeOf("node-3")!.run(() => ticks.publish(value));
+			await cluster.advance(10);
+		}
+		await Promise.all([stopped, cluster.advance("10s")]);
+		expect([received, subscription.dropped]).toEqual([sent, 0]);
+	},
+);
+
 it("values that are missed in a partition are counted for their topic when it heals", async () => {
 	await using cluster = createTestCluster({ nodes: 2 });
 	await cluster.advance("5s");

@@ -89,6 +89,12 @@ export class Positions {
 		return this.#reach(positions, this.#startedAt + LINKING_TIMEOUT_MS);
 	}
 
+	/** Resolves when this node is old enough for all publishers to know it, also those that have not published yet. */
+	async awaitAllPublishers(): Promise<void> {
+		const left = this.#startedAt + LINKING_TIMEOUT_MS - this.#clock.now();
+		if (left > 0) await wait(this.#clock, left);
+	}
+
 	async #reach(positions: readonly Position[], deadline: number): Promise<void> {
 		while (!positions.every((position) => this.hasReached(position)) && this.#clock.now() < deadline)
 			await wait(this.#clock, POLL_MS);

@@ -57,7 +57,7 @@ interface HasTopics extends NodeService {
 		openFeed(id: string, signal: AbortSignal, isPaused?: boolean): AsyncGenerator<readonly FeedItem[], void, never>;
 		/** Ends the feed once this node has reached the positions. */
 		endFeed(id: string, positions: readonly Position[]): Promise<void>;
-		latestPositions(feed: string): readonly Position[];
+		latestPositions(feed: string): Promise<readonly Position[]>;
 		readonly feeds: ReadonlyMap<string, FeedTopics>;
 	};
 }
@@ -141,7 +141,7 @@ function hereForFeed(feed: string): HasTopics["topics"] {
 
 export const readPositions = distributed(
 	{ id: "skein/actors/read-positions", ...service },
-	(feed: string): readonly Position[] => hereForFeed(feed).latestPositions(feed),
+	(feed: string): Promise<readonly Position[]> => hereForFeed(feed).latestPositions(feed),
 );
 
 export const endFeed = distributed(

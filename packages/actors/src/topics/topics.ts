@@ -141,7 +141,9 @@ export class Topics {
 		}
 	}
 
-	latestPositions(feed: string): readonly Position[] {
+	/** The earlier feed delivers until its node has reached these, and this one must get all later values. */
+	async latestPositions(feed: string): Promise<readonly Position[]> {
+		await this.#positions.awaitAllPublishers();
 		return [...(this.feeds.get(feed)?.topics ?? [])].flatMap((topic) => this.#positions.latest(topic));
 	}
 
