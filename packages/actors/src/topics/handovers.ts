@@ -242,7 +242,7 @@ export class Handovers implements HandoverHandlers {
 		// Through a relay it starts later.
 		await Promise.race([subscription.started, wait(this.#runtime.clock, PEER_TIMEOUT_MS)]);
 		const here = this.#receivers.positionsOf(subscription);
-		await here.awaitPublishers(positions);
+		await here.awaitPublishers();
 		subscription.hold();
 		const heldFrom = here.latest(id.topic);
 		const values: Uint8Array[] = [];

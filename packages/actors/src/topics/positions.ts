@@ -80,24 +80,16 @@ export class Positions {
 	}
 
 	/** Resolves when this node has reached the positions, or after a timeout, because a publisher may have no link to it. */
-	catchUp(positions: readonly Position[]): Promise<void> {
-		return this.#reach(positions, this.#clock.now() + CATCH_UP_TIMEOUT_MS);
-	}
-
-	/** Lets a node that has just started wait for the publishers of these series. Each sends its positions when it is linked. */
-	awaitPublishers(positions: readonly Position[]): Promise<void> {
-		return this.#reach(positions, this.#startedAt + LINKING_TIMEOUT_MS);
-	}
-
-	/** Resolves when this node is old enough for all publishers to know it, also those that have not published yet. */
-	async awaitAllPublishers(): Promise<void> {
-		const left = this.#startedAt + LINKING_TIMEOUT_MS - this.#clock.now();
-		if (left > 0) await wait(this.#clock, left);
-	}
-
-	async #reach(positions: readonly Position[], deadline: number): Promise<void> {
+	async catchUp(positions: readonly Position[]): Promise<void> {
+		const deadline = this.#clock.now() + CATCH_UP_TIMEOUT_MS;
 		while (!positions.every((position) => this.hasReached(position)) && this.#clock.now() < deadline)
 			await wait(this.#clock, POLL_MS);
+	}
+
+	/** Resolves when this node is old enough for publishers to know it. Each of them then sends its positions and values here. */
+	async awaitPublishers(): Promise<void> {
+		const left = this.#startedAt + LINKING_TIMEOUT_MS - this.#clock.now();
+		if (left > 0) await wait(this.#clock, left);
 	}
 
 	#add(series: Series): Series {

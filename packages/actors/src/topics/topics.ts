@@ -143,7 +143,7 @@ export class Topics {
 
 	/** The earlier feed delivers until its node has reached these, and this one must get all later values. */
 	async latestPositions(feed: string): Promise<readonly Position[]> {
-		await this.#positions.awaitAllPublishers();
+		await this.#positions.awaitPublishers();
 		return [...(this.feeds.get(feed)?.topics ?? [])].flatMap((topic) => this.#positions.latest(topic));
 	}
 
