@@ -132,16 +132,16 @@ it.for(["retries", "calls"])(
 );
 
 it.for([
-	["miss nothing", 0, "10s"],
-	["miss nothing of a topic that was quiet", 0, "10m"],
-	["count what they miss while the publisher cannot reach it", 3_000, "10s"],
-] as const)("subscribers that move to a node that has only just started %s", async ([, unreachableFor, quietFor]) => {
+	["miss nothing", 0, false],
+	["miss nothing of a topic that was quiet", 0, true],
+	["count what they miss while the publisher cannot reach it", 3_000, false],
+] as const)("subscribers that move to a node that has only just started %s", async ([, unreachableFor, wasQuiet]) => {
 	useFakeStore();
 	await using cluster = createTestCluster({ nodes: 2, seed: 1 });
 	await Promise.all([cluster.runtimeOf("node-2")!.shutdown(), cluster.advance("1s")]);
 	await subscribe(cluster, 1);
 	await cluster.program.run(() => prices.publish(0));
-	await cluster.advance(quietFor);
+	await cluster.advance(wasQuiet ? "10m" : "10s");
 	cluster.cut("program", "node-2");
 	cluster.restart("node-2");
 	let published = 1;
@@ -149,7 +149,8 @@ it.for([
 	for (let time = 0; time < 10_000; time += 20) {
 		if (time === unreachableFor) cluster.heal();
 		if (time === 100) stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "30s" });
-		if (time >= 160) cluster.program.run(() => void prices.publish(published++));
+		// The quiet topic gets its next value only when the move has begun.
+		if (!wasQuiet || time >= 160) cluster.program.run(() => void prices.publish(published++));
 		await cluster.advance(20);
 	}
 	await stopped;
