@@ -95,6 +95,16 @@ export class RunAttempt {
 		this.#call?.abort();
 	}
 
+	/** Aborts the call if no node has it yet. The run is then given back. */
+	abortIfPending(): void {
+		if (this.#call?.status === "pending") this.abort();
+	}
+
+	/** Returns a run that has not begun to the queue, and to its place there if the store can do that. */
+	giveBack(): Promise<void> {
+		return this.run.giveBack?.() ?? this.putBack();
+	}
+
 	/** Leaves the run to other nodes. */
 	putBack(changes: Partial<RunHead> = {}, delay = 0): Promise<void> {
 		const { home, ...head } = this.run.head;
@@ -174,6 +184,7 @@ export class RunAttempt {
 			if (outcome.status === "ok") await this.run.complete(valueBytes.ofResult(outcome.value), this.usesJournal);
 			else if (outcome.status === "threw") await this.#threw(changedIfUnreadable(outcome.error, args), call.node);
 			else if (isSkeinError(failure, "SKEIN_TASK_DEADLINE")) await this.#threw(failure, call.node);
+			else if (outcome.status === "cancelled" && call.node === undefined) await this.giveBack();
 			else if (this.#host.isStopping || wasEvicted(failure)) await this.putBack({ attempts: this.#number + 1 });
 		} catch (error) {
 			// An outcome that cannot be stored fails the run, because another attempt would have the same.

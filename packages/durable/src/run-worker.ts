@@ -20,6 +20,8 @@ import type { StoreConnection } from "./store-connection.js";
 
 /** How often a node that must take no runs checks whether that still holds. */
 const POLL_INTERVAL_MS = 1_000;
+/** How often a draining node looks for attempts whose call waits for a node. */
+const PENDING_CHECK_INTERVAL_MS = 100;
 /** For a store that could not be opened. */
 const OPEN_RETRY_DELAY_MS = 5_000;
 /**
@@ -100,6 +102,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		this.#draining.abort();
 		this.#timer?.cancel();
 		this.#giveBack([...this.#backlog.takeAll("plain"), ...this.#backlog.takeAll("ranked")]);
+		this.#abortPending();
 		await this.#claims?.stop();
 		if (this.#attempts.size > 0) await new Promise<void>((resolve) => this.#onIdle.push(resolve));
 	}
@@ -188,7 +191,14 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	}
 
 	#giveBack(attempts: readonly RunAttempt[]): void {
-		for (const attempt of attempts) void this.#finish(attempt, attempt.run.giveBack?.() ?? attempt.putBack());
+		for (const attempt of attempts) void this.#finish(attempt, attempt.giveBack());
+	}
+
+	/** A call that waits for resources, or that a stopping peer returns later, may find no node for the whole grace period. */
+	#abortPending(): void {
+		for (const attempt of this.#attempts.values()) attempt.abortIfPending();
+		if (this.#attempts.size > 0 && !this.isStopping)
+			this.#timer = this.#options.clock.schedule(PENDING_CHECK_INTERVAL_MS, () => this.#abortPending());
 	}
 
 	async #finish(attempt: RunAttempt, work: Promise<void>): Promise<void> {
