@@ -25,6 +25,7 @@ interface TurnOwner<T> {
 	readonly name: string;
 	readonly instance: object;
 	readonly birth: PendingActivation | undefined;
+	readonly outcome: ActorEnd | undefined;
 	hasHandledMessage: boolean;
 	end(end: ActorEnd): void;
 	stopping(turn: T): void;
@@ -55,6 +56,10 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 		messages += 1;
 		this.number = messages;
 		task.heir = this;
+	}
+
+	get isAlive(): boolean {
+		return this.cell.outcome === undefined;
 	}
 
 	get hasCaller(): boolean {

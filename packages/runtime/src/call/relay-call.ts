@@ -49,7 +49,7 @@ export interface Relay {
 export class RelayCall extends OutgoingCall {
 	/** The task that made the call, or the nearest one above it, that holds resources. */
 	maker: Holder | undefined;
-	/** False if a service has made the call, or if its task had ended before. @internal */
+	/** False if a service has made the call, or if its task had ended before and belongs to no live actor. @internal */
 	isOfTask = false;
 	readonly origin: UpcallOrigin;
 	/** The thread's own id for the call. */

@@ -3,8 +3,8 @@ import { type Frame, NO_CALL, SkeinError, setFrameOrigin } from "@skein/kernel";
 import { type RunningTask, type TaskWaits, waitsOf } from "@skein/pool/thread";
 import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
 
-/** Stands for the parent of a call to the node if that is a direct task, whose id the node does not know. */
-const DIRECT_TASK_PARENT: number = NO_CALL - 1;
+/** Stands for a parent whose id the node does not know: a direct task, or a timer or hook of an actor. A draining node waits for those, too. */
+const UNKNOWN_PARENT: number = NO_CALL - 1;
 
 /** The thread's caller, as its calls see it. */
 export interface CallSettler {
@@ -72,7 +72,8 @@ export class TaskCall {
 		const isOfDirect = parent?.direct !== undefined;
 		if (isOfDirect) this.attach(parent);
 		const maker = parent === undefined || parent.isOver ? NO_CALL : parent.call;
-		setFrameOrigin(view, start, isOfDirect ? DIRECT_TASK_PARENT : maker);
+		const isOfActor = maker === NO_CALL && parent?.heir?.isAlive === true;
+		setFrameOrigin(view, start, isOfDirect || isOfActor ? UNKNOWN_PARENT : maker);
 	}
 
 	/** Counts the call there until it has ended. */
