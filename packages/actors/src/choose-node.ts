@@ -1,8 +1,12 @@
 /** Asks the scheduler for the node of a new actor. */
+import type { Clock } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
-import type { JoinHandle, Runtime } from "@skein/runtime";
+import type { JoinHandle, Outcome, Runtime } from "@skein/runtime";
 import { type PlacerOptions, withOptions } from "@skein/runtime/seam";
 import type { ActorEntry } from "./actor-call.js";
+
+/** How often a pending actor checks whether it should go on waiting. */
+export const PENDING_POLL_MS = 100;
 
 /**
  * Resolves with the name of the node, once a thread there has loaded the class. The call does not move to an idle node.
@@ -14,3 +18,26 @@ export const chooseNode = (
 	placement: PlacerOptions,
 ): JoinHandle<unknown> =>
 	withOptions(runtime.place(), { ...placement, isPinned: true }).spawnFn(fn as ActorEntry, ["locate"]);
+
+/** Resolves with the outcome of `chooseNode`. Aborts that call and rejects if `findError` returns an error meanwhile. */
+export function waitForNode<T>(
+	clock: Clock,
+	located: Pick<JoinHandle<T>, "outcome" | "abort">,
+	findError: () => Error | undefined,
+): Promise<Outcome<T>> {
+	return new Promise((resolve, reject) => {
+		const check = (): void => {
+			const error = findError();
+			if (error === undefined) timer = clock.schedule(PENDING_POLL_MS, check);
+			else {
+				reject(error);
+				located.abort();
+			}
+		};
+		let timer = clock.schedule(PENDING_POLL_MS, check);
+		void located.outcome().then((outcome) => {
+			timer.cancel();
+			resolve(outcome);
+		});
+	});
+}

@@ -6,6 +6,7 @@ import { type AddressedSpawns, callAt, currentService, type NodeService } from "
 import { sumUnsaved, type Unsaved } from "./actor-call.js";
 import type { ActorHome } from "./actor-home.js";
 import type { HostedSessions } from "./host-actor.js";
+import { isLastNode } from "./identity/node-names.js";
 import type { MoveLosses } from "./planned-moves.js";
 
 const POLL_MS = 100;
@@ -49,7 +50,9 @@ export class Dismissals {
 			if (home !== node) this.sessions.set(session, { home, ids: undefined });
 		const poll = async ([session, { home }]: [string, Dismissal]): Promise<void> => {
 			const calls = callAt({ node: home }, UNTIL_CLOSED, runtime.place());
-			while (await this.collect(session, calls)) await wait(runtime.clock, POLL_MS);
+			while ((await this.collect(session, calls)) && !isLastNode(runtime)) await wait(runtime.clock, POLL_MS);
+			// If all nodes stop, a supervisor may wait for a new one. Each node then counts the dead letters of its own actors.
+			this.sessions.delete(session);
 		};
 		await Promise.all(Array.from(this.sessions, poll));
 	}

@@ -4,7 +4,7 @@ import type { RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import { currentThreads, type PlacerOptions } from "@skein/runtime/seam";
 import { type ActorEnd, type ActorExit, describeLastNode, learnClass } from "./actor-call.js";
-import { chooseNode } from "./choose-node.js";
+import { chooseNode, waitForNode } from "./choose-node.js";
 import type { ActorAddress, HomeActor, StartHints } from "./home-actor.js";
 import { HomeSession } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
@@ -199,15 +199,20 @@ export class HomeInstances {
 	}
 
 	async #choose(placement: PlacerOptions, entry: RegisteredFunction, attempts = MAX_ATTEMPTS): Promise<string> {
-		if (isLastNode(this.#options.runtime) && placement.local !== true && placement.waitForNodes !== true) {
-			const why = describeLastNode(this.#options.home);
-			throw new SkeinError("SKEIN_NODE_DRAINING", `the actor ${entry.id} cannot start: ${why}`);
-		}
+		const { runtime, clock, home } = this.#options;
+		const findError = (): SkeinError | undefined =>
+			placement.local !== true && placement.waitForNodes !== true && isLastNode(runtime)
+				? new SkeinError("SKEIN_NODE_DRAINING", `the actor ${entry.id} cannot start: ${describeLastNode(home)}`)
+				: undefined;
+		const refusal = findError();
+		if (refusal !== undefined) throw refusal;
 		// The timeout is meant for calls. A node that responds late must not end the actor, so here it limits only the wait for capacity.
 		const { timeout = 0, ...where } = placement;
 		const options = timeout === 0 ? where : { pendingTimeout: timeout, ...where };
 		try {
-			return (await chooseNode(this.#options.runtime, entry, options)) as string;
+			const located = chooseNode(runtime, entry, options);
+			await waitForNode(clock, located, findError);
+			return (await located) as string;
 		} catch (error) {
 			if (isSkeinError(error, "SKEIN_PENDING_TIMEOUT") && timeout !== 0 && where.pendingTimeout === undefined)
 				throw new SkeinError("SKEIN_TASK_DEADLINE", error.message, { cause: error });

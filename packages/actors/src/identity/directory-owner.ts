@@ -1,9 +1,9 @@
 /** The part of a node that owns a share of the directory. It decides where those actors are activated, and queries other nodes about them. */
 import { backoff, type Clock, isSkeinError, wait } from "@skein/kernel";
-import type { Runtime } from "@skein/runtime";
+import type { JoinHandle, Runtime } from "@skein/runtime";
 import type { AddressedSpawns, PartitionGuard, PlacerOptions } from "@skein/runtime/seam";
 import { learnClass } from "../actor-call.js";
-import { chooseNode } from "../choose-node.js";
+import { chooseNode, waitForNode } from "../choose-node.js";
 import { type ActivationAddress, Directory, type Entry, type OwnerResponse } from "./directory.js";
 import type { EarlierTells } from "./earlier-tells.js";
 import { identityOf } from "./identity.js";
@@ -17,7 +17,7 @@ import {
 	type Move,
 	releaseIdentity,
 } from "./identity-calls.js";
-import { NodeChoice } from "./node-choice.js";
+import { isLastNodeError, NodeChoice } from "./node-choice.js";
 import { type NodeNames, UndiscoveredNodes } from "./node-names.js";
 import { isSuperseded, superseded } from "./owner-claims.js";
 import type { Releases } from "./releases.js";
@@ -73,7 +73,10 @@ export class DirectoryOwner {
 		try {
 			return await this.#own(lookup);
 		} catch (error) {
-			if (!isSuperseded(error)) throw error;
+			// A program can wait for a new node. Only requests that have crossed a link name their members.
+			const isFromProgram = lookup.members !== undefined && lookup.isFromNode !== true;
+			if (isFromProgram && isLastNodeError(error)) await this.#chooseNode(lookup, {});
+			else if (!isSuperseded(error)) throw error;
 			return { isOwner: false };
 		}
 	}
@@ -171,12 +174,10 @@ export class DirectoryOwner {
 
 	async #place(lookup: ActorLookup, placement: PlacerOptions): Promise<ActivationAddress> {
 		const { id, module } = lookup;
-		const entry = learnClass(identityOf(id)!.entry, module);
 		const isOutdated = this.directory.watchSync();
 		for (let attempt = 1; ; attempt += 1) {
-			const exclude = [...this.#nodes.others(), ...(placement.exclude ?? [])];
-			const located = chooseNode(this.#runtime, entry, { ...placement, exclude });
-			const { status } = await this.#choice.waitForNode(lookup, located);
+			const located = this.#chooseNode(lookup, placement);
+			const { status } = await waitForNode(this.#clock, located, () => this.#choice.findLastNodeError(id));
 			// No code of the actor has run on a node that was lost meanwhile.
 			if (status === "lost" && attempt < MAX_ATTEMPTS) continue;
 			await located;
@@ -189,6 +190,11 @@ export class DirectoryOwner {
 				if (attempt >= MAX_ATTEMPTS || !this.#isLeaving(host, error)) throw error;
 			}
 		}
+	}
+
+	#chooseNode({ id, module }: ActorLookup, placement: PlacerOptions): JoinHandle<unknown> {
+		const exclude = [...this.#nodes.others(), ...(placement.exclude ?? [])];
+		return chooseNode(this.#runtime, learnClass(identityOf(id)!.entry, module), { ...placement, exclude });
 	}
 
 	async #activateAt(host: string, id: string, module: string | undefined): Promise<ActivationAddress> {

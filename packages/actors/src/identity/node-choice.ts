@@ -5,12 +5,13 @@
  * N2  a node refuses an actor if its release is earlier than the stored state, or if it has another store. The other nodes are tried then.
  * N3  a refusal because of the store also guides later activations of the class, but never makes them wait or fail.
  * N4  when the members change, all refusals are forgotten.
- * N5  if all nodes are stopping, an activation waits for a new node only on behalf of a program. Any other wait would delay the stop.
+ * N5  if all nodes are stopping, an activation fails. The actors of those nodes may wait for it, which would delay the stop.
  */
 import { isSkeinError, SkeinError } from "@skein/kernel";
-import type { JoinHandle, Outcome, Runtime } from "@skein/runtime";
+import type { Runtime } from "@skein/runtime";
 import type { PlacerOptions } from "@skein/runtime/seam";
 import { describeLastNode } from "../actor-call.js";
+import { PENDING_POLL_MS } from "../choose-node.js";
 import { refuserOf } from "../state/store-refusals.js";
 import { identityOf } from "./identity.js";
 import type { ActorLookup } from "./identity-calls.js";
@@ -21,8 +22,6 @@ import type { Releases } from "./releases.js";
 export const NEWEST_TIMEOUT_MS = 2_000;
 /** How long an actor that was refused waits for another node. */
 const REFUSED_TIMEOUT_MS = 5_000;
-/** A pending actor checks this often whether the excluded nodes still should be, and whether all nodes are stopping. */
-const POLL_MS = 100;
 
 /** Whether an activation has failed because all nodes are stopping (N5). */
 export const isLastNodeError = (error: unknown): boolean =>
@@ -46,7 +45,7 @@ export class NodeChoice {
 	async activate<T>(lookup: ActorLookup, place: (placement: PlacerOptions) => Promise<T>): Promise<T> {
 		const { entry } = identityOf(lookup.id)!;
 		const { clock } = this.#runtime;
-		const finalError = this.#findLastNodeError(lookup);
+		const finalError = this.findLastNodeError(lookup.id);
 		if (finalError !== undefined) throw finalError;
 		const refusals = new Map<string, unknown>();
 		let outdated = await this.#releases.outdated(entry, lookup.module);
@@ -56,7 +55,7 @@ export class NodeChoice {
 		for (;;) {
 			const exclude = [...outdated, ...remembered, ...refusals.keys()];
 			try {
-				return await place(exclude.length === 0 ? {} : { exclude, pendingTimeout: POLL_MS });
+				return await place(exclude.length === 0 ? {} : { exclude, pendingTimeout: PENDING_POLL_MS });
 			} catch (error) {
 				const refuser = this.findRefuser(error);
 				const isPending = isSkeinError(error, "SKEIN_PENDING_TIMEOUT");
@@ -90,31 +89,10 @@ export class NodeChoice {
 		return stored > expected ? node : undefined;
 	}
 
-	/** Resolves with the outcome of the call that looks for a node. Aborts it and rejects if all nodes start to stop meanwhile (N5). */
-	waitForNode<T>(lookup: ActorLookup, located: Pick<JoinHandle<T>, "outcome" | "abort">): Promise<Outcome<T>> {
-		const { clock } = this.#runtime;
-		return new Promise((resolve, reject) => {
-			const check = (): void => {
-				const finalError = this.#findLastNodeError(lookup);
-				if (finalError === undefined) timer = clock.schedule(POLL_MS, check);
-				else {
-					reject(finalError);
-					located.abort();
-				}
-			};
-			let timer = clock.schedule(POLL_MS, check);
-			void located.outcome().then((outcome) => {
-				timer.cancel();
-				resolve(outcome);
-			});
-		});
-	}
-
-	#findLastNodeError({ id, members, isFromNode }: ActorLookup): SkeinError | undefined {
+	/** Returns the error for an activation if all nodes are stopping (N5). */
+	findLastNodeError(id: string): SkeinError | undefined {
 		const { name, draining } = this.#runtime.nodes()[0]!;
-		// Only requests that have crossed a link name their members.
-		const isFromProgram = members !== undefined && isFromNode !== true;
-		if (!draining || isFromProgram || this.#nodes.hasOthers) return undefined;
+		if (!draining || this.#nodes.hasOthers) return undefined;
 		const { entry, key } = identityOf(id)!;
 		const message = `the actor ${entry} "${key}" cannot be activated: ${describeLastNode(name)}`;
 		return new SkeinError("SKEIN_NODE_DRAINING", message, { details: { isLastNode: true } });
