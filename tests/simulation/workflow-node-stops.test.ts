@@ -1,6 +1,6 @@
-// Tests what a stopping node does with claimed runs that have not begun.
-import { currentTask, distributed } from "skein";
-import { durable } from "skein/durable";
+// Tests what a stopping node does with claimed runs that have not begun, and with those that need an actor.
+import { actor, actorOf, actorState, currentTask, distributed, spawnActor, spawnFn, stopActor } from "skein";
+import { durable, step } from "skein/durable";
 import { explore } from "skein/testing";
 import { expect, it } from "vitest";
 import { numbers, pause } from "./promises/notes.js";
@@ -53,3 +53,82 @@ it("nodes that stop together do not wait for runs that none of them takes", () =
 		},
 		{ runs: 30, faults: false },
 	));
+
+@actor()
+class Account {
+	readonly balance = actorState(0);
+	async add(amount: number): Promise<number> {
+		await this.balance.update((balance) => balance + amount);
+		return this.balance.value;
+	}
+}
+
+@actor()
+class Calculator {
+	add(one: number, other: number): number {
+		return one + other;
+	}
+}
+
+const credit = distributed(async (): Promise<number> => {
+	await pause(1_000);
+	return actorOf(Account, "ann").add(5);
+});
+
+async function addSlowly(): Promise<number> {
+	const calculator = spawnActor(Calculator);
+	const sum = await calculator.add(1, 2);
+	await pause(1_000);
+	return calculator.add(sum, 2).finally(() => stopActor(calculator));
+}
+
+const wrap = (cause: unknown): never => {
+	throw new Error("no credit", { cause });
+};
+const orRefund = (body: () => unknown): Promise<unknown> =>
+	step("credit", body).catch(() => step("refund", () => "refunded"));
+
+const ORDERS = {
+	"a step that calls a keyed actor": () => orRefund(credit),
+	"a step that calls it through a function": () => orRefund(() => spawnFn(credit)),
+	"a step that wraps the error": () => orRefund(() => credit().catch(wrap)),
+	"an inner step": () => orRefund(() => step("inner", credit).catch(() => "gave up")),
+	"a step whose spawned actor ends with the node": () => orRefund(addSlowly),
+	"a function without steps": () => credit(),
+};
+const order = distributed({ idempotent: true }, (kind: keyof typeof ORDERS) => ORDERS[kind]());
+
+it.for(Object.keys(ORDERS) as (keyof typeof ORDERS)[])("the stop of the last node does not fail %s", (kind) =>
+	explore(
+		async ({ cluster }) => {
+			const run = await durable().spawnFn(order, kind);
+			await pause(500);
+			const start = performance.now();
+			await cluster.runtimeOf("node-1")!.shutdown({ grace: "60s" });
+			expect(performance.now() - start).toBeLessThan(2_000);
+			cluster.restart("node-1");
+			expect(await run.result()).toBe(5);
+		},
+		{ nodes: 1, runs: 1, faults: false },
+	),
+);
+
+async function callStopped(): Promise<number> {
+	const calculator = spawnActor(Calculator);
+	await stopActor(calculator);
+	return calculator.add(1, 2);
+}
+
+const failing = distributed({ idempotent: true }, (isInStep: boolean) =>
+	isInStep ? step("add", callStopped) : callStopped(),
+);
+
+it.for([true, false])("an actor that has ended fails a run on a node that stays (in a step: %s)", (isInStep) =>
+	explore(
+		async () => {
+			const run = await durable().spawnFn(failing, isInStep);
+			await expect(run.result()).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
+		},
+		{ nodes: 1, runs: 1, faults: false },
+	),
+);

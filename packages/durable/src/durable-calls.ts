@@ -205,6 +205,10 @@ export const durableCalls = {
 		(id: string, generation?: number): Promise<RunStatus> =>
 			use(async (store) => (await requireRun(store, id, generation)).status),
 	),
+	isNodeStopping: distributed(
+		{ id: "skein/durable/is-node-stopping", ...origin },
+		(): boolean => service().runtime!.nodes()[0]!.draining,
+	),
 	cancel: distributed({ id: "skein/durable/cancel", ...origin }, (id: string): Promise<boolean> => {
 		const request = {};
 		return use((store) => store.cancel(checkedId(id), false, request));

@@ -1,5 +1,7 @@
-/** Says which failed attempts of steps do not count, because another node has shut down during their call (R5). */
+/** Says which failed attempts of steps do not count, because a shutdown has made them fail (R5, R6). */
 import { isSkeinError } from "@skein/kernel";
+import { type RunningTask, spawnBlocking } from "@skein/runtime/seam";
+import { durableCalls } from "../durable-calls.js";
 import type { StepAttempt } from "../step-attempt.js";
 
 /** For each step. A function that has stored such an error may throw it at every call. */
@@ -15,6 +17,13 @@ export class StepInterruptions {
 		this.#counts = (this.#counts ?? new Map<string, number>()).set(name, count);
 		return count <= MAX_INTERRUPTIONS;
 	}
+}
+
+/** Fires the task's signal now if its node is stopping, as the end of the grace period would. */
+export async function interruptIfStopping(task: RunningTask): Promise<void> {
+	const isStopping = await task.detached(() => spawnBlocking(durableCalls.isNodeStopping)).outcome();
+	// A node that does not respond has closed.
+	if (isStopping.status !== "ok" || isStopping.value) task.hurry();
 }
 
 const hasStoppedAtShutdown = (error: unknown): boolean =>
