@@ -138,8 +138,8 @@ class Inbox implements Node {
 		return abortCalls(sink, (call) => this.abort(call));
 	}
 
-	reserve(sink: ReplySink, id: number, claim: CallClaim): SkeinError | undefined {
-		const refusal = this.#refusal(sink.reserved?.size);
+	reserve(sink: ReplySink, id: number, claim: CallClaim, isNested = false): SkeinError | undefined {
+		const refusal = this.#refusal(sink.reserved?.size, isNested);
 		if (refusal !== undefined) return refusal;
 		const held = this.#allocations.take(claim);
 		if (typeof held === "string") return lacks(this.#description, held);

@@ -59,8 +59,11 @@ export interface Node {
 	 * Returns the ids of those that had not started.
 	 */
 	abandon(sink: ReplySink): readonly number[];
-	/** Reserves what a later call will claim. Returns undefined, or the reason why this is impossible. */
-	reserve(sink: ReplySink, id: number, claim: CallClaim): SkeinError | undefined;
+	/**
+	 * Reserves what a later call will claim. Returns undefined, or the reason why this is impossible.
+	 * @param isNested true if a task of this node makes that call, so that a draining node takes it
+	 */
+	reserve(sink: ReplySink, id: number, claim: CallClaim, isNested?: boolean): SkeinError | undefined;
 	release(sink: ReplySink, id: number): void;
 	/** The calls that were admitted and not completed. */
 	calls(): readonly AdmittedCall[];

@@ -53,23 +53,38 @@ const NESTED = {
 	map: async () => await spawnMap(slow, [1, 2, 3], { concurrency: 1 }),
 	calls: async () => [await spawnFn(slow, 1), await spawnFn(slow, 2), await spawnBlocking(slow, 3)],
 	resources: () => Promise.all([1, 2, 3].map((n) => place().withResources({ cpu: CPUS }).spawnFn(slow, n))),
+	gang: async () => [
+		await spawnFn(slow, 1),
+		...(await Promise.all(
+			place().spawnGroup(
+				[
+					[slow, 2],
+					[slow, 3],
+				],
+				"PACK",
+			),
+		)),
+	],
 };
 const nest = distributed({ id: "last/nest", module: import.meta.url }, (how: keyof typeof NESTED) => NESTED[how]());
 
-it.each(["map", "calls", "resources"] as const)("a task finishes its %s while the last node stops", async (how) => {
-	await using cluster = createTestCluster({ nodes: 1 });
-	let result: unknown;
-	void cluster.program
-		.spawnFn(nest, how)
-		.outcome()
-		.then((outcome) => (result = outcome));
-	await cluster.advance(500);
-	const stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "60s" });
-	await cluster.advance("5s");
-	const early = result;
-	await Promise.all([stopped, cluster.advance("70s")]);
-	expect(early).toMatchObject({ status: "ok", value: [1, 2, 3] });
-});
+it.each(["map", "calls", "resources", "gang"] as const)(
+	"a task finishes its %s while the last node stops",
+	async (how) => {
+		await using cluster = createTestCluster({ nodes: 1 });
+		let result: unknown;
+		void cluster.program
+			.spawnFn(nest, how)
+			.outcome()
+			.then((outcome) => (result = outcome));
+		await cluster.advance(500);
+		const stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "60s" });
+		await cluster.advance("5s");
+		const early = result;
+		await Promise.all([stopped, cluster.advance("70s")]);
+		expect(early).toMatchObject({ status: "ok", value: [1, 2, 3] });
+	},
+);
 
 const stopsEarly = distributed({ id: "last/stopsEarly", module: import.meta.url }, async (): Promise<string> => {
 	await new Promise((resolve) => currentTask().signal.addEventListener("abort", resolve));

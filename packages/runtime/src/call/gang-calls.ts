@@ -14,6 +14,7 @@ import { claimToReserve, recordChoice } from "./call-choice.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { Gang as GangOf, Reservation as ReservationOf } from "./gang.js";
 import type { OutgoingCall } from "./outgoing-call.js";
+import { placeNestedGang } from "./place-nested.js";
 import { type FailedPlacement, overloaded, permanentFailure, tookTooLong } from "./placement-errors.js";
 import type { RetainedFrames } from "./retained-frames.js";
 
@@ -125,6 +126,7 @@ export class GangCalls {
 				view(true),
 				gang.strategy,
 			);
+			if (placements.some(({ ok }) => !ok)) placements = placeNestedGang(this.#options, gang) ?? placements;
 		} catch (error) {
 			this.#fail(gang, () => error as Error);
 			return;
@@ -179,7 +181,7 @@ export class GangCalls {
 	#reserveLocal(gang: Gang, reservations: readonly Reservation[]): void {
 		for (const reserved of reservations) {
 			const claim = claimToReserve(reserved.call.plan.amounts, reserved.gpus);
-			const refusal = this.#options.node.reserve(this.#owner.sink, reserved.id, claim);
+			const refusal = this.#options.node.reserve(this.#owner.sink, reserved.id, claim, reserved.call.isNested);
 			if (refusal !== undefined) {
 				this.#backOff(gang);
 				return;
