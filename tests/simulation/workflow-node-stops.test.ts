@@ -132,3 +132,25 @@ it.for([true, false])("an actor that has ended fails a run on a node that stays 
 		{ nodes: 1, runs: 1, faults: false },
 	),
 );
+
+const allocate = distributed(() => new Uint8Array(200_000));
+const measure = distributed((bytes: Uint8Array) => bytes.length);
+
+async function measureKept(): Promise<number[]> {
+	const kept = numbers(6).map(() => spawnFn(allocate).keep());
+	await pause(2_000);
+	return Promise.all(kept.map((bytes) => spawnFn(measure, bytes)));
+}
+const keeping = distributed({ idempotent: true }, () => step("measure", measureKept));
+
+it("the stop of all nodes does not fail a step whose kept result was on another one", () =>
+	explore(
+		async ({ cluster }) => {
+			const run = await durable().spawnFn(keeping);
+			await pause(500);
+			await Promise.all(NODES.map((node) => cluster.runtimeOf(node)!.shutdown({ grace: "60s" })));
+			for (const node of NODES) cluster.restart(node);
+			expect(await run.result()).toEqual(numbers(6).map(() => 200_000));
+		},
+		{ runs: 1, faults: false },
+	));
