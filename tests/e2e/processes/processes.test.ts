@@ -9,7 +9,7 @@ import { createRuntime, type Runtime } from "skein";
 import { type ProcessOptions, type ProcessRun, spawnProcess } from "skein/process";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
-import { runOn } from "../fixtures/process-tasks.js";
+import { runEach, runOn } from "../fixtures/process-tasks.js";
 
 let folder: string;
 let node: NodeProcess;
@@ -298,3 +298,13 @@ const onNextTurn = (): Promise<void> => new Promise((turn) => setImmediate(turn)
 async function hasEnded(run: ProcessRun): Promise<boolean> {
 	return (await Promise.race([run, onNextTurn()])) !== undefined;
 }
+
+it("a task starts a program on its own node while that stops, if there is no other", async () => {
+	await using only = await createRuntime({ pool: { threads: 1 }, processes: { allow: ["node"] } });
+	async function* afterShutdown(): AsyncGenerator<string> {
+		void only.shutdown({ grace: "20s" });
+		await expect.poll(() => only.nodes()[0]!.draining).toBe(true);
+		yield 'process.stdout.write("done")';
+	}
+	expect(await only.spawnFn(runEach, afterShutdown())).toEqual(["done"]);
+});

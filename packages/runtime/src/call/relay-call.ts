@@ -67,7 +67,7 @@ export class RelayCall extends OutgoingCall {
 
 	/** @internal */
 	override get isNested(): boolean {
-		return this.isOfTask && this.to === undefined && this.entry.service === undefined;
+		return this.isOfTask && this.to === undefined;
 	}
 
 	override onStream(frame: Frame): void {
