@@ -12,6 +12,7 @@ import {
 	supervise,
 	tell,
 } from "skein";
+import { fromItems } from "skein/data";
 import { explore, type TestCluster } from "skein/testing";
 import { expect, it, vi } from "vitest";
 import { numbers, pause } from "./promises/notes.js";
@@ -163,4 +164,26 @@ it("no node waits for a supervisor that waits for a node", () =>
 		expect(warnings.mock.calls).toEqual([]);
 		for (const node of NODES) cluster.restart(node);
 		await children.first.hello();
+	}, OPTIONS));
+
+interface Row {
+	readonly id: number;
+	/** It makes the blocks so large that they stay on their nodes. */
+	readonly text: string;
+}
+
+const load = distributed(async (id: number): Promise<Row> => {
+	await pause(100 * Math.random());
+	return { id, text: "x".repeat(100_000) };
+});
+const idOf = distributed(({ id }: Row): number => id);
+const sortRows = distributed(() => fromItems(numbers(12).reverse()).map(load).sortBy(idOf).map(idOf).toArray());
+
+it("a task computes the blocks of its dataset again on its own node if they have ended with the others", () =>
+	explore(async ({ cluster }) => {
+		addLatency(cluster, 30);
+		const sorted = spawnFn(sortRows);
+		await pause(100 + 400 * Math.random());
+		await stopAll(cluster);
+		expect(await sorted).toEqual(numbers(12));
 	}, OPTIONS));

@@ -176,7 +176,7 @@ export class Upcalls {
 			// The thread knows how much time its task has left, and uses the same options as this node.
 			call.timeout = frameRemaining(view, start);
 			call.sequence = frameSequence(view, start);
-			// The parent may be a direct task or a timer of an actor, or may have returned while the call waited in its thread.
+			// The node may not know the parent, or that may have returned while the call waited in its thread.
 			if (parent === undefined) call.isOfTask = maker !== NO_CALL;
 			else {
 				this.#adopt(parent, call);

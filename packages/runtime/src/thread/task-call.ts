@@ -3,7 +3,10 @@ import { type Frame, NO_CALL, SkeinError, setFrameOrigin } from "@skein/kernel";
 import { type RunningTask, type TaskWaits, waitsOf } from "@skein/pool/thread";
 import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
 
-/** Stands for a parent whose id the node does not know: a direct task, or a timer or hook of an actor. A draining node waits for those, too. */
+/**
+ * Stands for a parent that a draining node may wait for, but whose id it does not know: a direct task, a timer or hook of an actor, or
+ * the task behind code without an async context, such as the recomputation of a kept result.
+ */
 const UNKNOWN_PARENT: number = NO_CALL - 1;
 
 /** The thread's caller, as its calls see it. */
@@ -71,9 +74,8 @@ export class TaskCall {
 	nameParent({ view, start }: Frame, parent: RunningTask | undefined): void {
 		const isOfDirect = parent?.direct !== undefined;
 		if (isOfDirect) this.attach(parent);
-		const maker = parent === undefined || parent.isOver ? NO_CALL : parent.call;
-		const isOfActor = maker === NO_CALL && parent?.heir?.isAlive === true;
-		setFrameOrigin(view, start, isOfDirect || isOfActor ? UNKNOWN_PARENT : maker);
+		const isUnknown = parent === undefined || isOfDirect || (parent.isOver && parent.heir?.isAlive === true);
+		setFrameOrigin(view, start, isUnknown ? UNKNOWN_PARENT : parent.isOver ? NO_CALL : parent.call);
 	}
 
 	/** Counts the call there until it has ended. */
