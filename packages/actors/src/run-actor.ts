@@ -201,7 +201,11 @@ function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Messa
 			// The actor may have ended while the message waited.
 			if (isGone(error, head[1])) reportDroppedTell(task);
 			else if (isStartError(task, error)) reportDroppedTell(task, describeFailure(of, head, error));
-			else task.log(describeFailure(of, head, error));
+			else {
+				task.log(describeFailure(of, head, error));
+				// The shutdown has kept the method from finishing, and the exit code must say so.
+				if (isSkeinError(error, "SKEIN_NODE_DRAINING")) reportDroppedTell(task);
+			}
 		});
 	} catch (error) {
 		// The caller looks for the actor elsewhere.

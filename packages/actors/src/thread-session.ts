@@ -2,7 +2,7 @@
  * The thread's side of a session: hosts the actors of one home in one thread. It reports their exits to the home, and stops them when the
  * home is gone.
  */
-import { nextTurn } from "@skein/kernel";
+import { isSkeinError, nextTurn } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import {
 	type ActorEnd,
@@ -73,6 +73,8 @@ export class ThreadSession implements CellOwner {
 		if (end.reason !== "stopped") void reportSentTells(cell, this.#task);
 		if (this.#isLeaving && this.#evacuation === undefined && hasUnsavedState(cell)) this.#discarded += 1;
 		else if (cell.idle?.hasExpired === true && hasUnsavedState(cell)) warnOfUnsavedIdle(cell);
+		if (isSkeinError(end.error, "SKEIN_NODE_DRAINING") && hasUnsavedState(cell))
+			this.#evacuation?.lose(cell, end.error);
 		this.#exits.push(this.#exitOf(cell, end, next, leaves));
 		if (this.#exits.length === 1) this.#wake();
 	}

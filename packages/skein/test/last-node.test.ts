@@ -3,6 +3,7 @@ import { expect, it, vi } from "vitest";
 import {
 	actor,
 	actorOf,
+	actorState,
 	currentTask,
 	distributed,
 	place,
@@ -10,8 +11,10 @@ import {
 	spawnBlocking,
 	spawnFn,
 	spawnMap,
+	tell,
 } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
+import { sleep } from "./virtual-sleep.js";
 
 const audit = distributed({ id: "last/audit", module: import.meta.url }, (): void => undefined);
 
@@ -39,6 +42,44 @@ it.each([0, 60_000])("calls of a disposer fail at once on the last node (grace p
 		`SKEIN_NODE_DRAINING: the actor last/Auditor cannot start: ${why}`,
 	]);
 	await Promise.all([stopped, cluster.advance("2s")]);
+});
+
+class Order {
+	readonly status = actorState("new");
+	async place(): Promise<void> {
+		await sleep(500);
+		await actorOf(Auditor, "bob").hello();
+	}
+	hello(): void {}
+}
+actor(Order, { id: "last/Order", module: import.meta.url });
+
+class AuditedOrder extends Order {
+	async [Symbol.asyncDispose](): Promise<void> {
+		this.status.value = "closed";
+		await this.place();
+		await this.status.save();
+	}
+}
+actor(AuditedOrder, { id: "last/AuditedOrder", module: import.meta.url });
+
+/** Resolves with what decides the exit code of the node. */
+async function lossesAfter(send: () => unknown): Promise<object> {
+	using _warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.advance("5s");
+	await Promise.all([cluster.program.run(send), cluster.advance(200)]);
+	const node = cluster.runtimeOf("node-1")!;
+	await Promise.all([node.shutdown({ grace: "60s" }), cluster.advance("5s")]);
+	return { deadLetters: node.deadLetters, hasLostData: node.hasLostData };
+}
+
+it("a tell whose method finds no node for another actor is a dead letter", async () => {
+	expect(await lossesAfter(() => tell(actorOf(Order, "1")).place())).toEqual({ deadLetters: 1, hasLostData: false });
+});
+
+it("a state is reported as lost if its actor crashes because it finds no node for another one", async () => {
+	expect(await lossesAfter(() => actorOf(AuditedOrder, "1").hello())).toEqual({ deadLetters: 0, hasLostData: true });
 });
 
 const slow = distributed({ id: "last/slow", module: import.meta.url }, async (n: number): Promise<number> => {

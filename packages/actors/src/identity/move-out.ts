@@ -146,7 +146,7 @@ export class Evacuation {
 				this.#failed.push(cell.id);
 				return;
 			}
-			this.#lose(cell, error);
+			this.lose(cell, error);
 			isLost = true;
 		}
 		// Another instance may have replaced it meanwhile.
@@ -165,7 +165,7 @@ export class Evacuation {
 			if (!(await this.#save(cell))) return;
 		}
 		const onEnd = (): void => {
-			if (needsSave(cell)) this.#lose(cell, CHANGED_AFTER_SAVE);
+			if (needsSave(cell)) this.lose(cell, CHANGED_AFTER_SAVE);
 		};
 		cell.signal.addEventListener("abort", onEnd, { once: true });
 	}
@@ -181,7 +181,7 @@ export class Evacuation {
 				return true;
 			} catch (error) {
 				if (isFinal(error)) {
-					this.#lose(cell, error);
+					this.lose(cell, error);
 					break;
 				}
 				this.reason = errorMessage(error);
@@ -192,7 +192,8 @@ export class Evacuation {
 		return false;
 	}
 
-	#lose(cell: ActorCell, error: unknown): void {
+	/** Counts an actor that ends with a changed state. */
+	lose(cell: ActorCell, error: unknown): void {
 		this.lost += 1;
 		this.reason = errorMessage(error);
 		this.#task.log(`${describe(cell)} ends with a changed state that could not be saved: ${this.reason}`);
