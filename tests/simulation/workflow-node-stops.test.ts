@@ -6,6 +6,7 @@ import { expect, it } from "vitest";
 import { numbers, pause } from "./promises/notes.js";
 
 const NODES = ["node-1", "node-2", "node-3"];
+const CORDON = "skein/unschedulable";
 const begun: number[] = [];
 
 async function work(job: number): Promise<number> {
@@ -111,6 +112,23 @@ it.for(Object.keys(ORDERS) as (keyof typeof ORDERS)[])("the stop of the last nod
 		},
 		{ nodes: 1, runs: 1, faults: false },
 	),
+);
+
+it.for(["a step that calls a keyed actor", "a function without steps"] as const)(
+	"a cordon of the only node does not fail %s",
+	(kind) =>
+		explore(
+			async ({ cluster }) => {
+				const run = await durable().spawnFn(order, kind);
+				await pause(500);
+				await cluster.program.changeNode("node-1", { addTaints: [{ key: CORDON, effect: "NoSchedule" }] });
+				await pause(30_000);
+				expect(await run.status()).toBe("waiting");
+				await cluster.program.changeNode("node-1", { removeTaints: [{ key: CORDON }] });
+				expect(await run.result()).toBe(5);
+			},
+			{ nodes: 1, runs: 1, faults: false },
+		),
 );
 
 async function callStopped(): Promise<number> {

@@ -5,6 +5,7 @@
 import { callTracing, realDate, SkeinError } from "@skein/kernel";
 import { currentCaller, currentService, currentTask, distributed } from "@skein/runtime/seam";
 import type { DurableService } from "./durable-service.js";
+import { isLeaving } from "./is-stop-error.js";
 import { findClaimer } from "./journal/remote-slot.js";
 import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import { callableBy, checkedRun, retryFor } from "./run-access.js";
@@ -205,9 +206,8 @@ export const durableCalls = {
 		(id: string, generation?: number): Promise<RunStatus> =>
 			use(async (store) => (await requireRun(store, id, generation)).status),
 	),
-	isNodeStopping: distributed(
-		{ id: "skein/durable/is-node-stopping", ...origin },
-		(): boolean => service().runtime!.nodes()[0]!.draining,
+	isNodeLeaving: distributed({ id: "skein/durable/is-node-leaving", ...origin }, (): boolean =>
+		isLeaving(service().runtime!.nodes()[0]),
 	),
 	cancel: distributed({ id: "skein/durable/cancel", ...origin }, (id: string): Promise<boolean> => {
 		const request = {};

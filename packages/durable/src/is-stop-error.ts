@@ -1,13 +1,22 @@
-/** Recognizes the errors that a run can get because its node stops: actors and kept results end with their nodes, and the last node starts no actor. */
-import { type ErrorCode, isSkeinError } from "@skein/kernel";
+/** Recognizes the errors that a run can get because its node stops or is drained: actors and kept results end with their nodes, and the last node starts no actor. */
+import { type ErrorCode, isCordoned, isSkeinError, type NodeView } from "@skein/kernel";
 
-const CODES: readonly ErrorCode[] = ["SKEIN_NODE_DRAINING", "SKEIN_ACTOR_GONE", "SKEIN_OBJECT_GONE"];
+const CODES: readonly ErrorCode[] = [
+	"SKEIN_NODE_DRAINING",
+	"SKEIN_UNSCHEDULABLE",
+	"SKEIN_ACTOR_GONE",
+	"SKEIN_OBJECT_GONE",
+];
 /** Causes may form a cycle. */
 const MAX_CAUSES = 10;
 
-/** Whether the error, or one of its causes, is of that kind. On a stopping node, it is no outcome of a step or run. */
+/** Whether the error, or one of its causes, is of that kind. On a node that is leaving, it is no outcome of a step or run. */
 export function isStopError(error: unknown): boolean {
 	for (let cause = error, depth = 0; cause instanceof Error && depth <= MAX_CAUSES; cause = cause.cause, depth += 1)
 		if (isSkeinError(cause) && CODES.includes(cause.code)) return true;
 	return false;
 }
+
+/** Whether the node is stopping, cordoned or gone. */
+export const isLeaving = (node: NodeView | undefined): boolean =>
+	node === undefined || node.draining || isCordoned(node);

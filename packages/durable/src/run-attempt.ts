@@ -9,7 +9,7 @@ import { errorMessage, isSkeinError, parseDuration, type Random, realDate, Skein
 import type { RegisteredFunction } from "@skein/registry";
 import type { JoinHandle, Runtime } from "@skein/runtime";
 import { inTrace, spawnFenced } from "@skein/runtime/seam";
-import { isStopError } from "./is-stop-error.js";
+import { isLeaving, isStopError } from "./is-stop-error.js";
 import { changedIfUnreadable } from "./journal/changed-code.js";
 import { hasErrors, isCancelOf, type Parked, writeFacts } from "./journal/run-facts.js";
 import { nameFinalError, nameSkippedStep } from "./journal/stored-journal.js";
@@ -200,7 +200,8 @@ export class RunAttempt {
 		if (node === undefined && isSkeinError(error))
 			return this.putBack({ problem: error.message }, NO_NODE_RETRY_DELAY_MS);
 		if (isSkeinError(error, "SKEIN_DURABLE_SLEEPS")) return this.#suspended(error.details as unknown as Parked);
-		if (isStopError(error) && this.#isLeaving(node)) return this.putBack({ attempts: this.#number + 1 });
+		if (isStopError(error) && isLeaving(this.#host.runtime.nodes().find(({ name }) => name === node)))
+			return this.putBack({ attempts: this.#number + 1 });
 		// A node of an earlier release cannot read the call or the journal.
 		if (node !== this.#host.name && (isSkeinError(error, "SKEIN_DURABLE_FORMAT") || isUnknownSection(error)))
 			return this.putBack({ problem: `${node}: ${errorMessage(error)}` }, OLD_NODE_RETRY_DELAY_MS);
@@ -219,11 +220,6 @@ export class RunAttempt {
 			return this.#failed(error, node ?? "", { advice: await this.#whyNotRetried(true) });
 		const wasRetried = delay === undefined && this.usesJournal && (run.head.failures ?? 0) > 0;
 		await this.#failed(error, node ?? "", { delay, advice: wasRetried ? await this.#whyNotRetried(false) : "" });
-	}
-
-	/** Whether that node is stopping or gone. */
-	#isLeaving(node: string | undefined): boolean {
-		return this.#host.runtime.nodes().find(({ name }) => name === node)?.draining ?? true;
 	}
 
 	async #suspended(parked: Parked): Promise<void> {

@@ -1,4 +1,5 @@
 // Tests clean-up on a node that stops and has no other, in simulated time.
+import { UNSCHEDULABLE } from "@skein/kernel";
 import { expect, it, vi } from "vitest";
 import {
 	actor,
@@ -93,7 +94,11 @@ const CPUS = 4;
 const NESTED = {
 	map: async () => await spawnMap(slow, [1, 2, 3], { concurrency: 1 }),
 	calls: async () => [await spawnFn(slow, 1), await spawnFn(slow, 2), await spawnBlocking(slow, 3)],
-	resources: () => Promise.all([1, 2, 3].map((n) => place().withResources({ cpu: CPUS }).spawnFn(slow, n))),
+	resources: async () => [
+		await spawnFn(slow, 1),
+		...(await Promise.all([2, 3].map((n) => place().withResources({ cpu: CPUS }).spawnFn(slow, n)))),
+	],
+	"queued calls": () => Promise.all([1, 2, 3].map((n) => place().withResources({ cpu: CPUS }).spawnFn(slow, n))),
 	gang: async () => [
 		await spawnFn(slow, 1),
 		...(await Promise.all(
@@ -109,23 +114,30 @@ const NESTED = {
 };
 const nest = distributed({ id: "last/nest", module: import.meta.url }, (how: keyof typeof NESTED) => NESTED[how]());
 
-it.each(["map", "calls", "resources", "gang"] as const)(
-	"a task finishes its %s while the last node stops",
-	async (how) => {
-		await using cluster = createTestCluster({ nodes: 1 });
-		let result: unknown;
-		void cluster.program
-			.spawnFn(nest, how)
-			.outcome()
-			.then((outcome) => (result = outcome));
-		await cluster.advance(500);
-		const stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "60s" });
-		await cluster.advance("5s");
-		const early = result;
-		await Promise.all([stopped, cluster.advance("70s")]);
-		expect(early).toMatchObject({ status: "ok", value: [1, 2, 3] });
-	},
-);
+const KINDS = ["map", "calls", "resources", "queued calls", "gang"] as const;
+
+it.each(KINDS)("a task finishes its %s while the last node stops", async (how) => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	let result: unknown;
+	void cluster.program
+		.spawnFn(nest, how)
+		.outcome()
+		.then((outcome) => (result = outcome));
+	await cluster.advance(500);
+	const stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "60s" });
+	await cluster.advance("5s");
+	const early = result;
+	await Promise.all([stopped, cluster.advance("70s")]);
+	expect(early).toMatchObject({ status: "ok", value: [1, 2, 3] });
+});
+
+it.each(KINDS)("a task finishes its %s on the only node after that was cordoned", async (how) => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	const result = cluster.program.spawnFn(nest, how);
+	await cluster.advance(500);
+	await cluster.program.changeNode("node-1", { addTaints: [{ key: UNSCHEDULABLE, effect: "NoSchedule" }] });
+	expect(await result).toEqual([1, 2, 3]);
+});
 
 const stopsEarly = distributed({ id: "last/stopsEarly", module: import.meta.url }, async (): Promise<string> => {
 	await new Promise((resolve) => currentTask().signal.addEventListener("abort", resolve));

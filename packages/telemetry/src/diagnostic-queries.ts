@@ -1,5 +1,5 @@
 /** Read-only diagnostic queries. Each program reports on the calls that it has made, so all reachable programs are queried. */
-import { isClusterNode, type NodeView, UNSCHEDULABLE } from "@skein/kernel";
+import { isClusterNode, isCordoned, type NodeView } from "@skein/kernel";
 import {
 	type CallDetails,
 	type ClusterTable,
@@ -66,7 +66,7 @@ export const report = distributed({ id: "$skein/report", ...own }, (): Report =>
 });
 
 function describeSelf({ draining, taints, running }: NodeView): OwnState {
-	const leaving = draining ? "ends" : taints.some(({ key }) => key === UNSCHEDULABLE) ? "cordoned" : undefined;
+	const leaving = draining ? "ends" : isCordoned({ taints }) ? "cordoned" : undefined;
 	return { skein: version(), running, ...(leaving !== undefined && { leaving }) };
 }
 

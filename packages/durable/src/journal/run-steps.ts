@@ -7,7 +7,7 @@
  * R4  a failed step that the function repeats is in a new round, and so has new waits and children.
  * R5  a step whose call has stopped at the shutdown of another node runs again, and uses up no retry. That holds only for an attempt
  *     without entries in the journal, because a second one would not get the same signals and children.
- * R6  a step that misses an actor or a kept result while its own node stops interrupts the run, and runs again with the next attempt.
+ * R6  a step that misses an actor or a kept result while its own node stops or is drained interrupts the run, and runs again with the next attempt.
  */
 import { AsyncResource } from "node:async_hooks";
 import { realDate, SkeinError } from "@skein/kernel";
@@ -21,7 +21,7 @@ import type { Execution } from "./execution.js";
 import { findFollowed } from "./own-work.js";
 import { cancelledRun } from "./run-facts.js";
 import { warnOfBlockedSteps, warnOfOverdueSteps } from "./run-warnings.js";
-import { interruptIfStopping, StepInterruptions } from "./step-interruptions.js";
+import { interruptIfLeaving, StepInterruptions } from "./step-interruptions.js";
 import { stepWatch } from "./step-watch.js";
 import { failure, idOf, type Outcome, success } from "./stored-journal.js";
 
@@ -248,7 +248,7 @@ export class RunSteps {
 			const flushing = outcome.failed ? this.#options.discardOutput(name) : this.#options.flushOutput();
 			if (flushing !== undefined) await flushing;
 		} catch (error) {
-			if (isStopError(error)) await interruptIfStopping(execution.task);
+			if (isStopError(error)) await interruptIfLeaving(execution.task);
 			// The steps around it must not see the error either, and would wait for ever.
 			if (execution.stopsIfInterrupted()) return outer?.end(error);
 			await this.#options.discardOutput(name);

@@ -19,11 +19,11 @@ export class StepInterruptions {
 	}
 }
 
-/** Fires the task's signal now if its node is stopping, as the end of the grace period would. */
-export async function interruptIfStopping(task: RunningTask): Promise<void> {
-	const isStopping = await task.detached(() => spawnBlocking(durableCalls.isNodeStopping)).outcome();
+/** Fires the task's signal now if its node is stopping or cordoned, as the end of the grace period would. */
+export async function interruptIfLeaving(task: RunningTask): Promise<void> {
+	const isLeaving = await task.detached(() => spawnBlocking(durableCalls.isNodeLeaving)).outcome();
 	// A node that does not respond has closed.
-	if (isStopping.status !== "ok" || isStopping.value) task.hurry();
+	if (isLeaving.status !== "ok" || isLeaving.value) task.hurry();
 }
 
 const hasStoppedAtShutdown = (error: unknown): boolean =>

@@ -126,4 +126,7 @@ export const isClusterNode = ({ address = "", taints }: Pick<NodeView, "address"
 /** The taint of a node that takes no new calls, as `skein cordon` and `skein drain` set it. */
 export const UNSCHEDULABLE = "skein/unschedulable";
 
+export const isCordoned = ({ taints }: Pick<NodeView, "taints">): boolean =>
+	taints.some(({ key }) => key === UNSCHEDULABLE);
+
 export const countThreads = ({ nodes }: ClusterView): number => nodes.reduce((sum, { threads }) => sum + threads, 0);

@@ -79,7 +79,7 @@ export class CallPlacing {
 	#schedule(call: OutgoingCall, request: OutgoingCall["plan"]["request"]): Placement | undefined {
 		try {
 			const placement = this.#options.scheduler.place(request, this.#options.view(call.plan.looks));
-			return placement.ok ? placement : (placeNested(this.#options, call) ?? placement);
+			return placement.ok ? placement : placeNested(this.#options, call, placement);
 		} catch (error) {
 			this.#owner.unplaced(call, error as Error);
 			return undefined;

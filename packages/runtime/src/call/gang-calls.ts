@@ -126,7 +126,7 @@ export class GangCalls {
 				view(true),
 				gang.strategy,
 			);
-			if (placements.some(({ ok }) => !ok)) placements = placeNestedGang(this.#options, gang) ?? placements;
+			placements = placeNestedGang(this.#options, gang, placements);
 		} catch (error) {
 			this.#fail(gang, () => error as Error);
 			return;

@@ -3,13 +3,20 @@
  *
  * The dispatcher places them.
  */
-import { type Explanation, type Frame, type NodeView, type PlacementRequest, warnOnce } from "@skein/kernel";
+import {
+	type Explanation,
+	type Frame,
+	isCordoned,
+	type NodeView,
+	type PlacementRequest,
+	warnOnce,
+} from "@skein/kernel";
 import { type ChangingNode, copyNode } from "../engine/calls-view.js";
 import type { CallPlan } from "./call-plan.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { placeNested } from "./place-nested.js";
-import { type FailedPlacement, permanentFailure, tookTooLong } from "./placement-errors.js";
+import { type FailedPlacement, needsOtherNode, permanentFailure, tookTooLong } from "./placement-errors.js";
 import type { RetainedFrames } from "./retained-frames.js";
 import { TenantTurns, WaitingCalls } from "./waiting-calls.js";
 
@@ -117,8 +124,9 @@ export class PendingQueue {
 
 	/** @param changed the node if the change concerns one node only; otherwise any node may have joined, left or changed */
 	wake(changed?: NodeView): void {
-		// The scheduler says that nothing fits a draining node, but the calls of its own tasks may.
-		this.#waiting.wake(this.#options.node.draining || this.#waitsForAntiAffinity ? undefined : changed);
+		const { draining, description } = this.#options.node;
+		// The scheduler says that nothing fits a draining or cordoned node, but the calls of its own tasks may.
+		this.#waiting.wake(draining || isCordoned(description) || this.#waitsForAntiAffinity ? undefined : changed);
 		this.#waitsForAntiAffinity = false;
 	}
 
@@ -190,8 +198,9 @@ export class PendingQueue {
 	#findRefusal(call: OutgoingCall): FailedPlacement | undefined {
 		const { scheduler, view } = this.#options;
 		try {
-			const placement = scheduler.place(call.plan.request, view(call.plan.looks));
-			return placement.ok || placeNested(this.#options, call) !== undefined ? undefined : placement;
+			const first = scheduler.place(call.plan.request, view(call.plan.looks));
+			const placement = first.ok ? first : placeNested(this.#options, call, first);
+			return placement.ok ? undefined : placement;
 		} catch {
 			// A score of the program has thrown. The call fails with that error when it is placed.
 			return undefined;
@@ -228,7 +237,3 @@ export class PendingQueue {
 		return quota === undefined ? now : { ...now, summary: `${quota}; ${now.summary}` };
 	}
 }
-
-/** Whether the call fails unless a node joins that can run it. */
-const needsOtherNode = ({ plan }: OutgoingCall, { code }: FailedPlacement): boolean =>
-	code === "SKEIN_UNSCHEDULABLE" && !plan.waitForNodes;

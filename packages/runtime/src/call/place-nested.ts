@@ -1,28 +1,40 @@
-/** Lets a draining node run the calls of its own tasks if no other node takes them. Otherwise those tasks could not finish. */
-import type { ClusterView, Placement } from "@skein/kernel";
+/** Lets a draining or cordoned node run the calls of its own tasks if no other node takes them. Otherwise those tasks could not finish. */
+import { type ClusterView, isCordoned, type Placement, type Taint, UNSCHEDULABLE } from "@skein/kernel";
 import { copyNode } from "../engine/calls-view.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { Gang } from "./gang.js";
 import type { OutgoingCall } from "./outgoing-call.js";
+import { type FailedPlacement, needsOtherNode } from "./placement-errors.js";
 
-/** Called for a call that no node takes now. Returns undefined if it must wait. */
-export function placeNested(options: DispatcherOptions, call: OutgoingCall): Placement | undefined {
-	if (!options.node.draining || !call.isNested) return undefined;
+/** Called for a call that no node takes now. Returns the placement that counts, which may still be a refusal. */
+export function placeNested(options: DispatcherOptions, call: OutgoingCall, refusal: FailedPlacement): Placement {
+	if (!mayRunHere(options, call, refusal)) return refusal;
 	const placement = options.scheduler.place(call.plan.request, viewWithOwnNode(options, call.plan.looks));
-	return placement.ok ? placement : undefined;
+	return placement.ok || needsOtherNode(call, refusal) ? placement : refusal;
 }
 
-/** The same for the members of a gang. */
-export function placeNestedGang(options: DispatcherOptions, gang: Gang<OutgoingCall>): Placement[] | undefined {
-	if (!options.node.draining || !gang.members.every(({ isNested }) => isNested)) return undefined;
-	const requests = gang.members.map(({ plan }) => plan.request);
-	const placements = options.scheduler.placeGroup(requests, viewWithOwnNode(options, true), gang.strategy);
-	return placements.every(({ ok }) => ok) ? placements : undefined;
+/** The same for the members of a gang, whose placements may be refusals. */
+export function placeNestedGang(options: DispatcherOptions, gang: Gang<OutgoingCall>, first: Placement[]): Placement[] {
+	const { members, strategy } = gang;
+	const refusal = first.find((one) => !one.ok);
+	if (refusal === undefined || !members.every((call) => mayRunHere(options, call, refusal))) return first;
+	const requests = members.map(({ plan }) => plan.request);
+	const placements = options.scheduler.placeGroup(requests, viewWithOwnNode(options, true), strategy);
+	return placements.every(({ ok }) => ok) || needsOtherNode(members[0]!, refusal) ? placements : first;
 }
+
+/** A cordon may last long, so a cordoned node takes only the calls that would fail otherwise. */
+const mayRunHere = ({ node }: DispatcherOptions, call: OutgoingCall, refusal: FailedPlacement): boolean =>
+	call.isNested && (node.draining || (isCordoned(node.description) && needsOtherNode(call, refusal)));
+
+/** The `NoExecute` taint with the same key stays, because it evicts all tasks. */
+const isCordon = ({ key, effect }: Taint): boolean => key === UNSCHEDULABLE && effect === "NoSchedule";
 
 function viewWithOwnNode({ node, view }: DispatcherOptions, looks: boolean): ClusterView {
-	const nodes = view(looks).nodes.map((one) =>
-		one.name === node.description.name ? { ...copyNode(one, one.functions, one.calls), draining: false } : one,
-	);
+	const nodes = view(looks).nodes.map((one) => {
+		if (one.name !== node.description.name) return one;
+		const taints = one.taints.filter((taint) => !isCordon(taint));
+		return { ...copyNode(one, one.functions, one.calls), draining: false, taints };
+	});
 	return { nodes };
 }

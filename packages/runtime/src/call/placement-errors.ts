@@ -106,3 +106,7 @@ export const mayGoElsewhere = ({ isBound, extras }: OutgoingCall, error: Error):
 	!isBound &&
 	isSkeinError(error) &&
 	(OWN.has(error.code) || (error.code === "SKEIN_FUNCTION_LOAD" && extras.refusals === 0));
+
+/** Whether the call fails unless a node joins that can run it. */
+export const needsOtherNode = ({ plan }: OutgoingCall, { code }: FailedPlacement): boolean =>
+	code === "SKEIN_UNSCHEDULABLE" && !plan.waitForNodes;

@@ -1,5 +1,5 @@
 /** `skein nodes` queries the configured addresses, and prints the nodes that respond and those that were lost within the last hour. */
-import { isClusterNode, type NodeView, realDate, UNSCHEDULABLE } from "@skein/kernel";
+import { isClusterNode, isCordoned, type NodeView, realDate } from "@skein/kernel";
 import { type GpuReading, reportGpus } from "@skein/process/gpus";
 import type { Runtime } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
@@ -99,7 +99,7 @@ const flat = (node: NodeRow): Record<string, string> => ({
 function stateOf({ draining, busy, taints }: NodeView): NodeRow["state"] {
 	if (draining) return "draining";
 	if (busy) return "busy";
-	return taints.some(({ key }) => key === UNSCHEDULABLE) ? "cordoned" : "ready";
+	return isCordoned({ taints }) ? "cordoned" : "ready";
 }
 
 interface LostNode {
