@@ -1,14 +1,13 @@
 /** Creates the instances of one home's actors in the threads of nodes, and is notified of their exits. It does not decide what follows. */
-import { type Clock, isSkeinError, SkeinError } from "@skein/kernel";
+import { type Clock, isSkeinError } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import { currentThreads, type PlacerOptions } from "@skein/runtime/seam";
-import { type ActorEnd, type ActorExit, describeLastNode, learnClass } from "./actor-call.js";
-import { chooseNode, waitForNode } from "./choose-node.js";
+import { type ActorEnd, type ActorExit, learnClass } from "./actor-call.js";
+import { chooseSpawnNode } from "./choose-node.js";
 import type { ActorAddress, HomeActor, StartHints } from "./home-actor.js";
 import { HomeSession } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
-import { isLastNode } from "./identity/node-names.js";
 import { type PlannedMove, PlannedMoves } from "./planned-moves.js";
 import { Predecessors } from "./predecessors.js";
 import { endSessions } from "./program-end.js";
@@ -188,7 +187,7 @@ export class HomeInstances {
 		this.#located.set(placement, byClass.set(entry, located));
 		const at = placement.local === true || this.#hasNoChoice() ? 0 : located.count % MAX_PLACEMENTS_PER_TURN;
 		located.count += 1;
-		located.nodes[at] ??= this.#choose(placement, entry);
+		located.nodes[at] ??= chooseSpawnNode(this.#options, entry, placement);
 		return located.nodes[at];
 	}
 
@@ -196,30 +195,6 @@ export class HomeInstances {
 	#hasNoChoice(): boolean {
 		const nodes = this.#options.runtime.nodes();
 		return nodes.length === 1 && nodes[0]!.threads > 0 && nodes[0]!.draining !== true && nodes[0]!.taints.length === 0;
-	}
-
-	async #choose(placement: PlacerOptions, entry: RegisteredFunction, attempts = MAX_ATTEMPTS): Promise<string> {
-		const { runtime, clock, home } = this.#options;
-		const findError = (): SkeinError | undefined =>
-			placement.local !== true && placement.waitForNodes !== true && isLastNode(runtime)
-				? new SkeinError("SKEIN_NODE_DRAINING", `the actor ${entry.id} cannot start: ${describeLastNode(home)}`)
-				: undefined;
-		const refusal = findError();
-		if (refusal !== undefined) throw refusal;
-		// The timeout is meant for calls. A node that responds late must not end the actor, so here it limits only the wait for capacity.
-		const { timeout = 0, ...where } = placement;
-		const options = timeout === 0 ? where : { pendingTimeout: timeout, ...where };
-		try {
-			const located = chooseNode(runtime, entry, options);
-			await waitForNode(clock, located, findError);
-			return (await located) as string;
-		} catch (error) {
-			if (isSkeinError(error, "SKEIN_PENDING_TIMEOUT") && timeout !== 0 && where.pendingTimeout === undefined)
-				throw new SkeinError("SKEIN_TASK_DEADLINE", error.message, { cause: error });
-			// No code of the actor has run, so the request can be retried.
-			if (isSkeinError(error, "SKEIN_TASK_LOST") && attempts > 1) return this.#choose(placement, entry, attempts - 1);
-			throw error;
-		}
 	}
 
 	/** Returns the session for the next actor on the node. */

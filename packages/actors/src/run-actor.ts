@@ -1,5 +1,5 @@
 /** Handles the calls for the actors that live in this thread. */
-import { errorMessage, exploreWatch, isSkeinError, isThenable } from "@skein/kernel";
+import { exploreWatch, isSkeinError, isThenable } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import {
@@ -31,6 +31,7 @@ import { afterRefusals, confirmEnd, fenceSender, inheritFences, isFenced, liftFe
 import { construct, runStartHooks } from "./start-hooks.js";
 import { MisreadState } from "./state/loaded-record.js";
 import { fieldsOf } from "./state/saved-fields.js";
+import { describeFailure, reportTellFailure } from "./tell-failures.js";
 import { closedCells, killCell, stopAll, stopCell, ThreadSession, vacate } from "./thread-session.js";
 
 type HeadOf<K> = Extract<ActorHead, readonly [K, ...unknown[]]>;
@@ -200,12 +201,7 @@ function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Messa
 		result.then(undefined, (error: unknown) => {
 			// The actor may have ended while the message waited.
 			if (isGone(error, head[1])) reportDroppedTell(task);
-			else if (isStartError(task, error)) reportDroppedTell(task, describeFailure(of, head, error));
-			else {
-				task.log(describeFailure(of, head, error));
-				// The shutdown has kept the method from finishing, and the exit code must say so.
-				if (isSkeinError(error, "SKEIN_NODE_DRAINING")) reportDroppedTell(task);
-			}
+			else reportTellFailure(of, task, head, error);
 		});
 	} catch (error) {
 		// The caller looks for the actor elsewhere.
@@ -214,15 +210,6 @@ function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Messa
 		else task.log(describeFailure(of, head, error));
 	}
 }
-
-/** Whether the message has got the error of `onStart`, and so has not run. */
-function isStartError({ heir }: RunningTask, error: unknown): boolean {
-	const { outcome, hasHandledMessage } = (heir as ActorTurn).cell;
-	return !hasHandledMessage && outcome?.reason === "crashed" && outcome.error === error;
-}
-
-const describeFailure = (of: ActorClass, [, , method]: MessageHead, error: unknown): string =>
-	`${requireActor(of).id}: ${method}: ${errorMessage(error)} (no caller is waiting for the reply)`;
 
 function make(
 	of: ActorClass,

@@ -25,6 +25,7 @@ interface TurnOwner<T> {
 	readonly name: string;
 	readonly instance: object;
 	readonly birth: PendingActivation | undefined;
+	/** @internal */
 	readonly outcome: ActorEnd | undefined;
 	hasHandledMessage: boolean;
 	end(end: ActorEnd): void;
@@ -58,6 +59,7 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 		task.heir = this;
 	}
 
+	/** @internal */
 	get isAlive(): boolean {
 		return this.cell.outcome === undefined;
 	}

@@ -64,7 +64,7 @@ export interface OutputType<T> {
 
 /** Something that a task works for and that outlives the task, for example an actor. */
 export interface TaskOwner {
-	/** False once it has ended. */
+	/** @internal False once it has ended. */
 	readonly isAlive: boolean;
 	/** Called with an error that the task caused after it had ended, and that nobody caught. */
 	inherit(error: unknown): void;
