@@ -1,4 +1,4 @@
-// Tests clean-up on a node that stops and has no other, in simulated time.
+// Tests tasks, actors and clean-up on a node that stops or is cordoned, and has no other, in simulated time.
 import { UNSCHEDULABLE } from "@skein/kernel";
 import { expect, it, vi } from "vitest";
 import {
