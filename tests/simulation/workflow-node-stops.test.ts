@@ -1,5 +1,15 @@
 // Tests what a stopping node does with claimed runs that have not begun, and with those that need an actor.
-import { actor, actorOf, actorState, currentTask, distributed, spawnActor, spawnFn, stopActor } from "skein";
+import {
+	actor,
+	actorOf,
+	actorState,
+	currentTask,
+	distributed,
+	SkeinError,
+	spawnActor,
+	spawnFn,
+	stopActor,
+} from "skein";
 import { durable, step } from "skein/durable";
 import { explore } from "skein/testing";
 import { expect, it } from "vitest";
@@ -148,6 +158,31 @@ it.for([true, false])("an actor that has ended fails a run on a node that stays 
 			await expect(run.result()).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
 		},
 		{ nodes: 1, runs: 1, faults: false },
+	),
+);
+
+const tolerant = distributed(
+	{ idempotent: true, nodeSelector: { role: "spare" }, tolerations: [CORDON] },
+	(isInStep: boolean) => {
+		begun.push(currentTask().attempt);
+		const fail = (): never => wrap(new SkeinError("SKEIN_ACTOR_GONE", "the actor has ended"));
+		return isInStep ? step("fail", fail) : fail();
+	},
+);
+
+it.for([true, false])("a run that tolerates a cordon is not repeated without a limit (in a step: %s)", (isInStep) =>
+	explore(
+		async ({ cluster }) => {
+			begun.length = 0;
+			await cluster.program.changeNode("node-2", {
+				setLabels: { role: "spare" },
+				addTaints: [{ key: CORDON, effect: "NoSchedule" }],
+			});
+			const run = await durable({ retries: 0 }).spawnFn(tolerant, isInStep);
+			await expect(run.result()).rejects.toThrow("no credit");
+			expect(begun).toHaveLength(11);
+		},
+		{ runs: 1, faults: false },
 	),
 );
 

@@ -206,8 +206,8 @@ export const durableCalls = {
 		(id: string, generation?: number): Promise<RunStatus> =>
 			use(async (store) => (await requireRun(store, id, generation)).status),
 	),
-	isNodeLeaving: distributed({ id: "skein/durable/is-node-leaving", ...origin }, (): boolean =>
-		isLeaving(service().runtime!.nodes()[0]),
+	isNodeLeaving: distributed({ id: "skein/durable/is-node-leaving", ...origin }, (cordons: number): boolean =>
+		isLeaving(service().runtime!.nodes()[0], cordons),
 	),
 	cancel: distributed({ id: "skein/durable/cancel", ...origin }, (id: string): Promise<boolean> => {
 		const request = {};

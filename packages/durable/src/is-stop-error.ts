@@ -9,6 +9,8 @@ const CODES: readonly ErrorCode[] = [
 ];
 /** Causes may form a cycle. */
 const MAX_CAUSES = 10;
+/** A run that tolerates a cordon may throw such an error on the same node each time. */
+const MAX_CORDONS = 10;
 
 /** Whether the error, or one of its causes, is of that kind. On a node that is leaving, it is no outcome of a step or run. */
 export function isStopError(error: unknown): boolean {
@@ -17,6 +19,9 @@ export function isStopError(error: unknown): boolean {
 	return false;
 }
 
-/** Whether the node is stopping, cordoned or gone. */
-export const isLeaving = (node: NodeView | undefined): boolean =>
-	node === undefined || node.draining || isCordoned(node);
+/** Whether the node is cordoned and keeps running, so that a run which tolerates the cordon can come back to it. */
+export const isOnlyCordoned = (node: NodeView | undefined): boolean => node?.draining === false && isCordoned(node);
+
+/** Whether the node is stopping, cordoned or gone. @param cordons how often a cordon has interrupted the run */
+export const isLeaving = (node: NodeView | undefined, cordons = 0): boolean =>
+	node === undefined || node.draining || (isCordoned(node) && cordons < MAX_CORDONS);

@@ -5,11 +5,20 @@
  * T2  a run that could not start uses up no attempt, and one that a stopping node has ended does not count as lost.
  */
 import { inspect } from "node:util";
-import { errorMessage, isSkeinError, parseDuration, type Random, realDate, SkeinError, warnOnce } from "@skein/kernel";
+import {
+	errorMessage,
+	isSkeinError,
+	type NodeView,
+	parseDuration,
+	type Random,
+	realDate,
+	SkeinError,
+	warnOnce,
+} from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { JoinHandle, Runtime } from "@skein/runtime";
 import { inTrace, spawnFenced } from "@skein/runtime/seam";
-import { isLeaving, isStopError } from "./is-stop-error.js";
+import { isLeaving, isOnlyCordoned, isStopError } from "./is-stop-error.js";
 import { changedIfUnreadable } from "./journal/changed-code.js";
 import { hasErrors, isCancelOf, type Parked, writeFacts } from "./journal/run-facts.js";
 import { nameFinalError, nameSkippedStep } from "./journal/stored-journal.js";
@@ -199,9 +208,8 @@ export class RunAttempt {
 		const { run } = this;
 		if (node === undefined && isSkeinError(error))
 			return this.putBack({ problem: error.message }, NO_NODE_RETRY_DELAY_MS);
-		if (isSkeinError(error, "SKEIN_DURABLE_SLEEPS")) return this.#suspended(error.details as unknown as Parked);
-		if (isStopError(error) && isLeaving(this.#host.runtime.nodes().find(({ name }) => name === node)))
-			return this.putBack({ attempts: this.#number + 1 });
+		if (isSkeinError(error, "SKEIN_DURABLE_SLEEPS")) return this.#suspended(error.details as unknown as Parked, node);
+		if (isStopError(error) && isLeaving(this.#findNode(node), run.head.cordons)) return this.#interrupted(node);
 		// A node of an earlier release cannot read the call or the journal.
 		if (node !== this.#host.name && (isSkeinError(error, "SKEIN_DURABLE_FORMAT") || isUnknownSection(error)))
 			return this.putBack({ problem: `${node}: ${errorMessage(error)}` }, OLD_NODE_RETRY_DELAY_MS);
@@ -222,11 +230,20 @@ export class RunAttempt {
 		await this.#failed(error, node ?? "", { delay, advice: wasRetried ? await this.#whyNotRetried(false) : "" });
 	}
 
-	async #suspended(parked: Parked): Promise<void> {
+	#findNode(node: string | undefined): NodeView | undefined {
+		return this.#host.runtime.nodes().find(({ name }) => name === node);
+	}
+
+	#interrupted(node: string | undefined): Promise<void> {
+		const counted = isOnlyCordoned(this.#findNode(node)) ? { cordons: (this.run.head.cordons ?? 0) + 1 } : {};
+		return this.putBack({ attempts: this.#number + 1, ...counted });
+	}
+
+	async #suspended(parked: Parked, node: string | undefined): Promise<void> {
 		const { run, token } = this;
 		const { why, thread, args } = parked;
 		if (why === "replaced") return;
-		if (why === "interrupted") return this.putBack({ attempts: this.#number + 1 });
+		if (why === "interrupted") return this.#interrupted(node);
 		if (why === "stalls") return this.putBack({ attempts: this.#number + 1, stalls: (run.head.stalls ?? 0) + 1 });
 		if (args !== undefined) return run.restart(restarted(run.head, this.#host.functions.find(run.head)), args);
 		const home = thread === undefined ? {} : { home: { thread, token: token!, until: realDate() + this.#host.idle } };
@@ -263,7 +280,7 @@ export class RunAttempt {
 }
 
 /** Drops the fields that are stale once the function has reached its end or a wait. */
-const cleared = ({ lost, problem, needsNode, home, worksAside, stalls, ...head }: RunHead): RunHead => head;
+const cleared = ({ lost, problem, needsNode, home, worksAside, stalls, cordons, ...head }: RunHead): RunHead => head;
 
 /** The head after `continueAsNew`. The new arguments come from today's code, and fit its contract. */
 function restarted(before: RunHead, entry: RegisteredFunction | string): RunHead {

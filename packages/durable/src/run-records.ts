@@ -44,6 +44,8 @@ export interface RunHead {
 	readonly worksAside?: true;
 	/** How often it was moved to another thread for lack of progress, since it last waited or failed. */
 	readonly stalls?: number;
+	/** How often it was interrupted on a cordoned node, since it last waited or failed. */
+	readonly cordons?: number;
 	/** How many attempts have failed. Absent if none has. */
 	readonly failures?: number;
 	/** How many attempts have begun. Absent in records older than 0.2.0, where it is the same as `failures`. */
@@ -176,6 +178,7 @@ export const shownHead = ({
 	home,
 	worksAside,
 	stalls,
+	cordons,
 	trace,
 	...head
 }: RunHead): RunHead => head;

@@ -248,7 +248,7 @@ export class RunSteps {
 			const flushing = outcome.failed ? this.#options.discardOutput(name) : this.#options.flushOutput();
 			if (flushing !== undefined) await flushing;
 		} catch (error) {
-			if (isStopError(error)) await interruptIfLeaving(execution.task);
+			if (isStopError(error)) await interruptIfLeaving(execution.task, execution.facts.cordons);
 			// The steps around it must not see the error either, and would wait for ever.
 			if (execution.stopsIfInterrupted()) return outer?.end(error);
 			await this.#options.discardOutput(name);

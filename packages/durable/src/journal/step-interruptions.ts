@@ -20,8 +20,8 @@ export class StepInterruptions {
 }
 
 /** Fires the task's signal now if its node is stopping or cordoned, as the end of the grace period would. */
-export async function interruptIfLeaving(task: RunningTask): Promise<void> {
-	const isLeaving = await task.detached(() => spawnBlocking(durableCalls.isNodeLeaving)).outcome();
+export async function interruptIfLeaving(task: RunningTask, cordons = 0): Promise<void> {
+	const isLeaving = await task.detached(() => spawnBlocking(durableCalls.isNodeLeaving, cordons)).outcome();
 	// A node that does not respond has closed.
 	if (isLeaving.status !== "ok" || isLeaving.value) task.hurry();
 }
