@@ -1,5 +1,5 @@
 /** Handles the calls for the actors that live in this thread. */
-import { exploreWatch, isSkeinError, isThenable } from "@skein/kernel";
+import { exploreWatch, isThenable } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import {
@@ -25,13 +25,13 @@ import { withRevisionCheck } from "./identity/revision-check.js";
 import { holdMessages, pinThread, waitForTells } from "./identity/sent-tells.js";
 import { BatchedStarts } from "./make-batches.js";
 import { callLimits } from "./message-limits.js";
-import { abandonTells, flushTells, reportDroppedTell } from "./pending-tells.js";
+import { abandonTells, flushTells } from "./pending-tells.js";
 import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
 import { afterRefusals, confirmEnd, fenceSender, inheritFences, isFenced, liftFence } from "./sender-fences.js";
 import { construct, runStartHooks } from "./start-hooks.js";
 import { MisreadState } from "./state/loaded-record.js";
 import { fieldsOf } from "./state/saved-fields.js";
-import { describeFailure, reportTellFailure } from "./tell-failures.js";
+import { reportEarlyFailure, reportLateFailure } from "./tell-failures.js";
 import { closedCells, killCell, stopAll, stopCell, ThreadSession, vacate } from "./thread-session.js";
 
 type HeadOf<K> = Extract<ActorHead, readonly [K, ...unknown[]]>;
@@ -198,16 +198,9 @@ function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Messa
 		if (!isThenable(result)) return;
 		const { cell } = task.heir as ActorTurn;
 		if (findMethod(of, head[2]).isConcurrent && mayHaveStates(cell)) addRunningTell(cell, result);
-		result.then(undefined, (error: unknown) => {
-			// The actor may have ended while the message waited.
-			if (isGone(error, head[1])) reportDroppedTell(task);
-			else reportTellFailure(of, task, head, error);
-		});
+		result.then(undefined, (error: unknown) => reportLateFailure(of, task, head, error));
 	} catch (error) {
-		// The caller looks for the actor elsewhere.
-		if (isGone(error, head[1])) throw error;
-		if (isSkeinError(error, "SKEIN_ACTOR_MAILBOX_FULL")) reportDroppedTell(task, describeFailure(of, head, error));
-		else task.log(describeFailure(of, head, error));
+		reportEarlyFailure(of, task, head, error);
 	}
 }
 
@@ -267,6 +260,3 @@ async function* runSession(
 		sessionsOf(task).delete(name);
 	}
 }
-
-const isGone = (error: unknown, actor: string): boolean =>
-	isSkeinError(error, "SKEIN_ACTOR_GONE") && error.details.actor === actor;

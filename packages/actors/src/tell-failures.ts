@@ -6,16 +6,27 @@ import type { MessageHead } from "./actor-call.js";
 import type { ActorTurn } from "./actor-cell.js";
 import { reportDroppedTell } from "./pending-tells.js";
 
-export function reportTellFailure(of: ActorClass, task: RunningTask, head: MessageHead, error: unknown): void {
-	const line = describeFailure(of, head, error);
-	if (isStartError(task, error)) {
-		reportDroppedTell(task, line);
-		return;
-	}
-	task.log(line);
-	// The shutdown has kept the method from finishing, and the exit code must say so.
-	if (isSkeinError(error, "SKEIN_NODE_DRAINING")) reportDroppedTell(task);
+/** For an error that was thrown at once. @throws it if the actor is gone, so that the caller looks for it elsewhere */
+export function reportEarlyFailure(of: ActorClass, task: RunningTask, head: MessageHead, error: unknown): void {
+	if (isGone(head, error)) throw error;
+	if (isSkeinError(error, "SKEIN_ACTOR_MAILBOX_FULL")) reportDroppedTell(task, describeFailure(of, head, error));
+	else task.log(describeFailure(of, head, error));
 }
+
+/** For a rejection, which comes after the caller was told that the message is accepted. */
+export function reportLateFailure(of: ActorClass, task: RunningTask, head: MessageHead, error: unknown): void {
+	// The actor may have ended while the message waited.
+	if (isGone(head, error)) reportDroppedTell(task);
+	else if (isStartError(task, error)) reportDroppedTell(task, describeFailure(of, head, error));
+	else {
+		task.log(describeFailure(of, head, error));
+		// The shutdown has kept the method from finishing, and the exit code must say so.
+		if (isSkeinError(error, "SKEIN_NODE_DRAINING")) reportDroppedTell(task);
+	}
+}
+
+const isGone = ([, actor]: MessageHead, error: unknown): boolean =>
+	isSkeinError(error, "SKEIN_ACTOR_GONE") && error.details.actor === actor;
 
 /** Whether the message has got the error of `onStart`, and so has not run. */
 function isStartError({ heir }: RunningTask, error: unknown): boolean {
@@ -23,5 +34,5 @@ function isStartError({ heir }: RunningTask, error: unknown): boolean {
 	return !hasHandledMessage && outcome?.reason === "crashed" && outcome.error === error;
 }
 
-export const describeFailure = (of: ActorClass, [, , method]: MessageHead, error: unknown): string =>
+const describeFailure = (of: ActorClass, [, , method]: MessageHead, error: unknown): string =>
 	`${requireActor(of).id}: ${method}: ${errorMessage(error)} (no caller is waiting for the reply)`;
