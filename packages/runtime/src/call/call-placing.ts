@@ -9,7 +9,7 @@ import type { GangCalls } from "./gang-calls.js";
 import type { LocalCalls } from "./local-calls.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { PendingQueue } from "./pending-queue.js";
-import { placeNested } from "./place-nested.js";
+import { placeCall } from "./place-call.js";
 import { type FailedPlacement, noThreads } from "./placement-errors.js";
 import type { RetainedFrames } from "./retained-frames.js";
 import { isShared } from "./send-frame.js";
@@ -78,8 +78,7 @@ export class CallPlacing {
 
 	#schedule(call: OutgoingCall, request: OutgoingCall["plan"]["request"]): Placement | undefined {
 		try {
-			const placement = this.#options.scheduler.place(request, this.#options.view(call.plan.looks));
-			return placement.ok ? placement : placeNested(this.#options, call, placement);
+			return placeCall(this.#options, call, request);
 		} catch (error) {
 			this.#owner.unplaced(call, error as Error);
 			return undefined;

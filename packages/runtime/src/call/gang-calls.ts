@@ -14,7 +14,7 @@ import { claimToReserve, recordChoice } from "./call-choice.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { Gang as GangOf, Reservation as ReservationOf } from "./gang.js";
 import type { OutgoingCall } from "./outgoing-call.js";
-import { placeNestedGang } from "./place-nested.js";
+import { placeGang } from "./place-call.js";
 import { type FailedPlacement, overloaded, permanentFailure, tookTooLong } from "./placement-errors.js";
 import type { RetainedFrames } from "./retained-frames.js";
 
@@ -118,15 +118,9 @@ export class GangCalls {
 
 	#place(gang: Gang): void {
 		if (gang.isOver || gang.rooms.length > 0 || gang.members.length < gang.size) return;
-		const { scheduler, view } = this.#options;
 		let placements: Placement[];
 		try {
-			placements = scheduler.placeGroup(
-				gang.members.map(({ plan }) => plan.request),
-				view(true),
-				gang.strategy,
-			);
-			placements = placeNestedGang(this.#options, gang, placements);
+			placements = placeGang(this.#options, gang);
 		} catch (error) {
 			this.#fail(gang, () => error as Error);
 			return;

@@ -15,7 +15,7 @@ import { type ChangingNode, copyNode } from "../engine/calls-view.js";
 import type { CallPlan } from "./call-plan.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { OutgoingCall } from "./outgoing-call.js";
-import { placeNested } from "./place-nested.js";
+import { placeCall } from "./place-call.js";
 import { type FailedPlacement, needsOtherNode, permanentFailure, tookTooLong } from "./placement-errors.js";
 import type { RetainedFrames } from "./retained-frames.js";
 import { TenantTurns, WaitingCalls } from "./waiting-calls.js";
@@ -196,10 +196,8 @@ export class PendingQueue {
 
 	/** Undefined if a node can take the call now. */
 	#findRefusal(call: OutgoingCall): FailedPlacement | undefined {
-		const { scheduler, view } = this.#options;
 		try {
-			const first = scheduler.place(call.plan.request, view(call.plan.looks));
-			const placement = first.ok ? first : placeNested(this.#options, call, first);
+			const placement = placeCall(this.#options, call);
 			return placement.ok ? undefined : placement;
 		} catch {
 			// A score of the program has thrown. The call fails with that error when it is placed.
