@@ -10,7 +10,7 @@ import {
 	spawnFn,
 	stopActor,
 } from "skein";
-import { durable, step } from "skein/durable";
+import { durable, durableRun, step } from "skein/durable";
 import { explore } from "skein/testing";
 import { expect, it } from "vitest";
 import { numbers, pause } from "./promises/notes.js";
@@ -185,6 +185,36 @@ it.for([true, false])("a run that tolerates a cordon is not repeated without a l
 		{ runs: 1, faults: false },
 	),
 );
+
+const slow = distributed({ idempotent: true }, () => pause(20_000, "done"));
+const elsewhere = distributed(
+	{ idempotent: true, nodeSelector: { role: "spare" }, tolerations: ["spare"] },
+	async () => {
+		const other = await step("start", async () => (await durable({ key: "slow" }).spawnFn(slow)).id);
+		await pause(1_000);
+		return step("await", () => durableRun(other).result());
+	},
+);
+
+it("a run that waits gives up its slot on the cordoned node that has claimed it", () =>
+	explore(
+		async ({ cluster }) => {
+			const warnings: unknown[] = [];
+			// The simulator has replaced it, and restores it.
+			process.emitWarning = (message): void => void warnings.push(message);
+			// A tainted node claims no runs.
+			const addTaints = [{ key: "spare", effect: "NoSchedule" }] as const;
+			await cluster.program.changeNode("node-2", { setLabels: { role: "spare" }, addTaints });
+			await pause(2_000);
+			const run = await durable().spawnFn(elsewhere);
+			await pause(500);
+			await cluster.program.changeNode("node-1", { addTaints: [{ key: CORDON, effect: "NoSchedule" }] });
+			await pause(15_000);
+			await cluster.program.changeNode("node-1", { removeTaints: [{ key: CORDON }] });
+			expect([await run.result(), warnings]).toEqual(["done", []]);
+		},
+		{ nodes: 2, runs: 1, faults: false },
+	));
 
 const allocate = distributed(() => new Uint8Array(200_000));
 const measure = distributed((bytes: Uint8Array) => bytes.length);

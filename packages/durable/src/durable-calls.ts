@@ -3,7 +3,7 @@
  * ordinary calls, so one without a response keeps the process alive, and ends with its caller.
  */
 import { callTracing, realDate, SkeinError } from "@skein/kernel";
-import { currentCaller, currentService, currentTask, distributed } from "@skein/runtime/seam";
+import { callAt, currentCaller, currentService, currentTask, distributed } from "@skein/runtime/seam";
 import type { DurableService } from "./durable-service.js";
 import { isLeaving } from "./is-stop-error.js";
 import { findClaimer } from "./journal/remote-slot.js";
@@ -224,7 +224,7 @@ function forwardSetWaiting(id: string, isWaiting: boolean, to: true | string): P
 		.filter(({ functions, services }) => functions?.has(SET_WAITING_ID) ?? services?.includes(origin.service));
 	return findClaimer(
 		others.map(({ name }) => name),
-		(node) => runtime.place().onNode(node).withTimeout("10s").spawnFn(durableCalls.setWaiting, id, isWaiting),
+		(node) => callAt({ node }, { timeout: "10s" }, runtime.place()).spawnFn(durableCalls.setWaiting, id, isWaiting),
 	);
 }
 
