@@ -225,11 +225,35 @@ it("NATS: a request without a response times out, and the silent connection is r
 	await dropped;
 	vi.advanceTimersByTime(5_000);
 	expect(await failure).toHaveProperty("name", "TimeoutError");
+	expect(await failure).toHaveProperty("isActorStoreOutage", true);
 	// The ping that is now in flight times out.
 	await vi.advanceTimersByTimeAsync(11_000);
 	vi.useRealTimers();
 	await vi.waitFor(async () => expect(await store.load("silent")).toBeUndefined(), { timeout: 30_000 });
 	await store.close();
+});
+
+it("NATS: a connection that breaks is an outage, also before the server has greeted", async (context) => {
+	const nats = await startNatsServer();
+	onTestFinished(() => nats.stop());
+	if (nats.missing) context.skip(nats.missing);
+	const proxy = await proxyOf(nats.uri);
+	const store = await openStore({ store: proxy.uri, login: {} });
+	await store.load("broken");
+	const dropped = proxy.silence();
+	const failure = store.load("broken").catch((error) => error);
+	const { near } = await dropped;
+	// A load balancer without a server behind it does this.
+	const closing = createServer((socket) => socket.end()).listen(0, "127.0.0.1");
+	onTestFinished(() => void closing.close());
+	await once(closing, "listening");
+	const uri = `nats://127.0.0.1:${(closing.address() as AddressInfo).port}`;
+	near.destroy();
+	expect(await failure).toHaveProperty("isActorStoreOutage", true);
+	await store.close();
+	const other = await openStore({ store: uri, login: {} });
+	await expect(other.load("broken")).rejects.toThrow(`cannot reach ${uri}: the connection was lost`);
+	await other.close();
 });
 
 it("Redis: a save in flight gets its response before the store closes", async (context) => {

@@ -203,5 +203,6 @@ function describe(cause: Error): string {
 		return "the server is not responding; if it expects TLS first, set nats.tls.handshakeFirst";
 	}
 	if (/unexpected response|JSON/.test(inner.message)) return "the server at that address is not a NATS server";
-	return inner.message === "" ? "the connection was lost" : inner.message;
+	// The client has no better words for a socket that is closed before the server's greeting.
+	return /^$|undefined error/.test(inner.message) ? "the connection was lost" : inner.message;
 }

@@ -4,6 +4,7 @@ import { type KV, Kvm } from "@nats-io/kv";
 import type { NatsConnection } from "@nats-io/transport-node";
 import { realClock, SkeinError, type StateStore, wait } from "@skein/kernel";
 import { connectNats, replicated, unlessOtherWrote } from "@skein/runtime/seam";
+import { markAsOutage } from "./mark-as-outage.js";
 
 const BUCKET = "skein-state";
 /** In milliseconds. */
@@ -88,8 +89,9 @@ class NatsStore implements StateStore {
 			try {
 				return await request(await this.#open());
 			} catch (error) {
-				const isTransient = this.#info?.cluster !== undefined && isNoResponse(error);
-				if (!isTransient || this.#isClosed || realClock.now() - since > ELECTION_TIMEOUT_MS) throw error;
+				if (!isNoResponse(error)) throw error;
+				const mayRetry = this.#info?.cluster !== undefined && !this.#isClosed;
+				if (!mayRetry || realClock.now() - since > ELECTION_TIMEOUT_MS) throw markAsOutage(error);
 			}
 			await wait(realClock, RETRY_DELAY_MS);
 		}

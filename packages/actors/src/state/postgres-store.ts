@@ -2,6 +2,7 @@
 import { nextTurn, type StateStore, type StateWrite } from "@skein/kernel";
 import { unreachable } from "@skein/kernel/database-client";
 import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
+import { markAsOutage } from "./mark-as-outage.js";
 
 type Pool = Pick<PostgresPool<Row>, "query" | "end">;
 interface Row {
@@ -103,12 +104,11 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 /** The SQLSTATEs of lost connections, of too many, and of a server that stops or starts. */
 const OUTAGE_CODES = /^(?:08|53300|57P0[1-3])/;
 
-/** Programs may check the driver's errors, so those of an outage only get a hidden field, which the gateway reads. */
 async function openPool(address: string): Promise<Pool> {
 	const pool = await createPool<Row>(address, "actors.store");
 	const fail = (error: Error & { severity?: string; code?: string }): never => {
 		const isOutage = error.severity === undefined || OUTAGE_CODES.test(error.code ?? "");
-		throw isOutage ? Object.defineProperty(error, "isActorStoreOutage", { value: true }) : error;
+		throw isOutage ? markAsOutage(error) : error;
 	};
 	return { query: (text, values) => pool.query(text, values).catch(fail), end: () => pool.end() };
 }
