@@ -6,9 +6,9 @@
  *     its activation is requested in any case.
  * D3  an actor whose state cannot be saved stays, and is counted.
  */
-import { type Clock, LinkedQueue, wait } from "@skein/kernel";
-import type { Runtime } from "@skein/runtime";
-import { withOptions } from "@skein/runtime/seam";
+import { type Clock, isSkeinError, LinkedQueue, wait } from "@skein/kernel";
+import type { Outcome, Runtime } from "@skein/runtime";
+import { type PlacerOptions, withOptions } from "@skein/runtime/seam";
 import {
 	type ActorEntry,
 	learnClass,
@@ -79,8 +79,10 @@ export class Departures {
 			clock,
 			self: nodes.self,
 			members: () => nodes.members().filter(options.sharesStore),
+			countTaints: (member) => nodes.countTaints(member),
 			activeIds: () => activations.keys(),
 			count: (member) => nodes.at(member).spawnFn(countIdentities),
+			findUnfit: (members) => this.#findUnfit(members),
 			move: (id, to) => this.#moveTo(id, to),
 		});
 	}
@@ -119,7 +121,7 @@ export class Departures {
 		const exclude = [...unfit.map((member) => nodes.nameOf(member)!), ...nodes.others()];
 		const taken = new Set<string>();
 		for (const entry of new Set(ids.map((id) => identityOf(id)!.entry))) {
-			if (await this.#canPlace(entry, exclude)) taken.add(entry);
+			if (await this.#canPlace(entry, { exclude })) taken.add(entry);
 		}
 		const threads = await this.#byThread(ids.filter((id) => taken.has(identityOf(id)!.entry)));
 		const options = {
@@ -229,15 +231,15 @@ export class Departures {
 
 	/** Asks the owner of the id to let the actor move from here to another node, if the scheduler would place it there. */
 	async #moveTo(id: string, to: string): Promise<boolean> {
-		const { runtime, nodes, releases } = this.#options;
+		const { nodes, releases } = this.#options;
 		const key = await this.#threadOf(id);
 		if (key === undefined || nodes.isLeaving(nodes.self) || nodes.isLeaving(to)) return false;
 		const { id: entry, module } = learnClass(identityOf(id)!.entry);
-		if ((await releases.outdated(entry, module)).includes(nodes.nameOf(to)!)) return false;
-		const exclude = runtime.nodes().flatMap(({ name }) => (name === nodes.nameOf(to) ? [] : [name]));
-		if (!(await this.#canPlace(entry, exclude))) return false;
+		const node = nodes.nameOf(to)!;
+		if ((await releases.outdated(entry, module)).includes(node) || !(await this.#canPlace(entry, { node })))
+			return false;
 		const hasMoved = await this.#move({ id, module, from: { host: nodes.self, key }, to });
-		return hasMoved && this.#reportMove(id, nodes.nameOf(to) ?? to);
+		return hasMoved && this.#reportMove(id, node);
 	}
 
 	#move(move: Move): PromiseLike<boolean> {
@@ -246,15 +248,29 @@ export class Departures {
 		return owner === nodes.self ? here.move(move) : nodes.at(owner).spawnFn(moveIdentity, move);
 	}
 
-	/** Whether the scheduler would place an actor of the class on a node without one of these names. */
-	async #canPlace(entry: string, exclude: readonly string[]): Promise<boolean> {
+	async #findUnfit(members: readonly string[]): Promise<readonly string[]> {
+		const { nodes, activations } = this.#options;
+		let unfit = members;
+		for (const entry of new Set(Array.from(activations.keys(), (id) => identityOf(id)!.entry))) {
+			const outcomes = await Promise.all(unfit.map((one) => this.#locate(entry, { node: nodes.nameOf(one) ?? one })));
+			unfit = unfit.filter((_, at) => isUnschedulable(outcomes[at]!));
+		}
+		return unfit;
+	}
+
+	/** Whether the scheduler would place an actor of the class there. */
+	async #canPlace(entry: string, where: PlacerOptions): Promise<boolean> {
+		return (await this.#locate(entry, where)).status === "ok";
+	}
+
+	#locate(entry: string, where: PlacerOptions): Promise<Outcome<unknown>> {
 		// A node that accepts the call may still have to start a thread and load the class.
 		const by = withOptions(this.#options.runtime.place(), {
-			exclude,
+			...where,
 			pendingTimeout: ACTIVATION_TIMEOUT_MS,
 			timeout: "30s",
 		});
-		return (await by.spawnFn(learnClass(entry).fn as ActorEntry, ["locate"]).outcome()).status === "ok";
+		return by.spawnFn(learnClass(entry).fn as ActorEntry, ["locate"]).outcome();
 	}
 
 	/** Undefined if the actor does not live here. */
@@ -268,3 +284,6 @@ export class Departures {
 		return true;
 	}
 }
+
+const isUnschedulable = (outcome: Outcome<unknown>): boolean =>
+	outcome.status === "threw" && isSkeinError(outcome.error, "SKEIN_UNSCHEDULABLE");

@@ -114,7 +114,12 @@ export class Identities implements IdentityHandlers {
 		if (maxActive !== undefined)
 			this.#limit = new ActiveLimit({ max: maxActive, clock, home, nodes: this.#nodes, activations });
 		const watched = { home, nodes: this.#nodes, partition: this.#partition, activations };
-		this.#memberWatch = new MemberWatch(runtime, { ...watched, revalidate, onChange: () => this.#onMembersChanged() });
+		this.#memberWatch = new MemberWatch(runtime, {
+			...watched,
+			revalidate,
+			onChange: () => this.#onMembersChanged(),
+			onNodeChange: () => this.departures.rebalancer.onMembersChanged(),
+		});
 	}
 
 	find(lookup: ActorLookup): Promise<FoundActor | undefined> {

@@ -24,6 +24,8 @@ export interface MemberWatchOptions {
 	readonly revalidate: (duration: number, id?: string) => void;
 	/** Called when nodes may have joined or left. */
 	readonly onChange: () => void;
+	/** Called instead when a node's labels or taints may have changed. */
+	readonly onNodeChange: () => void;
 }
 
 export class MemberWatch {
@@ -54,7 +56,7 @@ export class MemberWatch {
 	}
 
 	async #watch(runtime: Runtime): Promise<void> {
-		const { nodes, partition, onChange } = this.#options;
+		const { nodes, partition, onChange, onNodeChange } = this.#options;
 		let members = new Set(nodes.members());
 		this.#renewRevalidation();
 		for await (const { kind } of runtime.events()) {
@@ -65,6 +67,7 @@ export class MemberWatch {
 			if (kind === "suspected" || kind === "replaced" || kind === "moved") continue;
 			// A node that was cut off becomes a member again by a change of its labels.
 			if (kind !== "changed" || changes !== this.changes) onChange();
+			else onNodeChange();
 		}
 		this.#renewal?.cancel();
 	}

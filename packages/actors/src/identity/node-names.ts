@@ -48,6 +48,10 @@ export class NodeNames {
 		return this.#nodes().find((node) => instanceOf(node) === instance)?.draining ?? true;
 	}
 
+	countTaints(instance: string): number {
+		return this.#nodes().find((node) => instanceOf(node) === instance)?.taints.length ?? 0;
+	}
+
 	/** Returns the instance of the node with that name. */
 	instanceOf(name: string): string {
 		return instanceOf(this.#nodes().find((node) => node.name === name));
