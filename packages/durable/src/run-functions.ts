@@ -35,7 +35,7 @@ export class RunFunctions {
 	find({ function: id, contract = "", calls = [] }: RunHead): RegisteredFunction | string {
 		if (!this.has(id))
 			return `no node has the function ${id}; import its module when the program starts, or if it was renamed, add the old id to its aliases`;
-		const entry = findFunctionById(id) ?? learnFunction({ id, contract, calls });
+		const entry = findFunctionById(id) ?? learnFunction({ id, contract, calls, isForeign: true });
 		if (matchContract({ contract, calls }, entry) !== "incompatible") return entry;
 		const problem = `the types of ${id} have changed since some of its runs were stored; those runs wait for a node with the earlier types`;
 		warnOnce(`workflows: ${problem}`, "SKEIN_DURABLE_CHANGED");

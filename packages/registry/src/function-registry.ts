@@ -13,7 +13,13 @@ import { pathToFileURL } from "node:url";
 import type { CodecFactory } from "@skein/codec/typed";
 import { checkOptions, type DistributedOptions, globalSlot, SkeinError } from "@skein/kernel";
 import { type CapturedStack, readCallSite } from "./call-site.js";
-import { type AnyFunction, describeMember, type RegisteredFunction, Registration } from "./registration.js";
+import {
+	type AnyFunction,
+	describeMember,
+	isOnlyNamed,
+	type RegisteredFunction,
+	Registration,
+} from "./registration.js";
 
 export interface RegistrationInfo {
 	readonly id: string;
@@ -98,7 +104,8 @@ export function registerFunction<F extends AnyFunction>(fn: F, info: Registratio
 	}
 	const known = table.byId.get(id);
 	// If the entry was found by an alias, it belongs to another function, which keeps its index.
-	const before = known?.id === id ? known : undefined;
+	// So does one that was only named. Other nodes learn from the new index that this one offers the function now.
+	const before = known?.id === id && !isOnlyNamed(known) ? known : undefined;
 	const entry = new Registration(
 		{
 			id,

@@ -9,7 +9,7 @@ import {
 	type RegistrationInfo,
 	registerFunction,
 } from "./function-registry.js";
-import type { AnyFunction, RegisteredFunction } from "./registration.js";
+import { type AnyFunction, isOnlyNamed, type RegisteredFunction } from "./registration.js";
 
 export interface FunctionTable {
 	/** All functions. The position of a function is its index, and the list only grows. */
@@ -69,7 +69,7 @@ export function learnFunction(info: RegistrationInfo, functions: FunctionTable =
 	const known = functions.findById(info.id);
 	if (known !== undefined && info.isForeign === true) return known;
 	if (known !== undefined && withoutOptions.delete(known.fn)) functions.register(known.fn, info);
-	else if (known === undefined || bySyntax.has(known.fn)) registerElsewhere(info, { functions });
+	else if (known === undefined || bySyntax.has(known.fn) || isOnlyNamed(known)) registerElsewhere(info, { functions });
 	else return known;
 	return functions.findById(info.id)!;
 }

@@ -32,7 +32,13 @@ export {
 	useActorHost,
 } from "./register-actor.js";
 export type { AnyFunction, RegisteredFunction } from "./registration.js";
-export { type ContractMatch, DISTRIBUTED_METADATA, describeMember, matchContract } from "./registration.js";
+export {
+	type ContractMatch,
+	DISTRIBUTED_METADATA,
+	describeMember,
+	isOnlyNamed,
+	matchContract,
+} from "./registration.js";
 export {
 	hasFoundNames,
 	type NameFinder,

@@ -34,6 +34,9 @@ export interface RegisteredFunction {
 	readonly codec: FunctionCodec;
 }
 
+/** Whether only its id is known here, from another process. Calls can go to other nodes, but no thread here can load it. */
+export const isOnlyNamed = ({ isForeign, module }: RegisteredFunction): boolean => isForeign && module === undefined;
+
 /**
  * This is a class because every call reads its fields. Among object literals that have a getter each, V8 reads all but
  * the first as slowly as dictionaries.

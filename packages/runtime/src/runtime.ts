@@ -365,7 +365,7 @@ export class Runtime implements AsyncDisposable {
 			});
 			const joining = await engine.open();
 			this.#engine = engine;
-			this.#spawner.configure(resolved.functions);
+			this.#spawner.configure(resolved.functions, resolved.node.name);
 			this.#caller.streams = resolved.streams;
 			await joining.met;
 			this.#caller.open(engine, this.#spawner);

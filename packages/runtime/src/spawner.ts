@@ -59,8 +59,8 @@ export class Spawner {
 	}
 
 	/** Applies the options of functions from the configuration. Earlier plans are forgotten. */
-	configure(functions: Readonly<Record<string, DistributedOptions>>): void {
-		this.#plans = new KnownPlans(functions);
+	configure(functions: Readonly<Record<string, DistributedOptions>>, node?: string): void {
+		this.#plans = new KnownPlans(functions, node);
 	}
 
 	spawnFn<A extends unknown[], R>(fn: Spawnable<A, R>, ...args: ArgumentsOf<A>): JoinHandle<Received<Awaited<R>>> {

@@ -1,6 +1,7 @@
 /** Compiles the plans of calls for one configuration, and caches them. */
 import { type DistributedOptions, warnOnce } from "@skein/kernel";
-import { findActorClass, type RegisteredFunction } from "@skein/registry";
+import { findActorClass, isOnlyNamed, type RegisteredFunction } from "@skein/registry";
+import { excluding } from "./call-choice.js";
 import { type CallPlan, compilePlan, withFence } from "./call-plan.js";
 import type { PlanOverrides } from "./merge-options.js";
 
@@ -19,8 +20,19 @@ export class KnownPlans {
 	/** The last plan that `recent` has returned, by the index of the function. */
 	readonly #recent: RecentPlan[] = [];
 
-	constructor(configured: Readonly<Record<string, DistributedOptions>>) {
+	readonly #node: string | undefined;
+
+	/** @param node the name of the node that places the calls. Threads have none */
+	constructor(configured: Readonly<Record<string, DistributedOptions>>, node?: string) {
 		this.configured = configured;
+		this.#node = node;
+	}
+
+	/** The scheduler takes it for granted that a node has the functions that it calls. */
+	#compile(entry: RegisteredFunction, overrides?: PlanOverrides): CallPlan {
+		const plan = compilePlan(entry, this.#optionsOf(entry), overrides);
+		if (this.#node === undefined || !isOnlyNamed(entry)) return plan;
+		return { ...plan, request: Object.freeze(excluding(plan.request, [this.#node])) };
 	}
 
 	#optionsOf(entry: RegisteredFunction): DistributedOptions | undefined {
@@ -42,14 +54,14 @@ export class KnownPlans {
 	/** A plan that is not cached. */
 	compile(entry: RegisteredFunction, overrides: PlanOverrides): CallPlan {
 		if (overrides.fence !== undefined) return withFence(this.default(entry), overrides.fence, overrides);
-		return compilePlan(entry, this.#optionsOf(entry), overrides);
+		return this.#compile(entry, overrides);
 	}
 
 	default(entry: RegisteredFunction): CallPlan {
 		const known = this.#defaults[entry.index];
 		// A function that was registered again has another entry.
 		if (known?.entry === entry) return known.plan;
-		const plan = compilePlan(entry, this.#optionsOf(entry));
+		const plan = this.#compile(entry);
 		this.#defaults[entry.index] = { entry, plan };
 		return plan;
 	}

@@ -14,7 +14,7 @@ import type {
 	NodeState,
 	OfferedFunction,
 } from "@skein/kernel";
-import { type FunctionTable, matchContract, type RegisteredFunction } from "@skein/registry";
+import { type FunctionTable, isOnlyNamed, matchContract, type RegisteredFunction } from "@skein/registry";
 import { PROTOCOL_VERSION } from "@skein/transport";
 
 export interface IntroductionOptions {
@@ -135,15 +135,13 @@ export class Introduction {
 }
 
 /**
- * Returns what a node advertises about one of its functions. If the function belongs to a service that this node does not have, it keeps
+ * Returns what a node advertises about one of its functions. If the node cannot load the function, or lacks its service, it keeps
  * its index but gets a name that nobody asks for.
  * @param services the services of the node
  */
-function offer(
-	{ id, fullId = id, contract, serves, service, options }: RegisteredFunction,
-	services: readonly { readonly name: string }[] = [],
-): OfferedFunction {
-	if (service !== undefined && !services.some(({ name }) => name === service)) {
+function offer(entry: RegisteredFunction, services: readonly { readonly name: string }[] = []): OfferedFunction {
+	const { id, fullId = id, contract, serves, service, options } = entry;
+	if (isOnlyNamed(entry) || (service !== undefined && !services.some(({ name }) => name === service))) {
 		return { id: `$none/${id}`, contract: "", serves: [], aliases: [] };
 	}
 	const aliases = options.aliases ?? [];
