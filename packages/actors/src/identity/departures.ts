@@ -22,6 +22,7 @@ import { entryOf, identityOf } from "./identity.js";
 import {
 	type ActorLookup,
 	countIdentities,
+	endIdentity,
 	type IdentityHandlers,
 	type Move,
 	moveIdentity,
@@ -29,6 +30,7 @@ import {
 } from "./identity-calls.js";
 import { NEWEST_TIMEOUT_MS } from "./node-choice.js";
 import type { NodeNames } from "./node-names.js";
+import { knowsMethods, nodesWithoutMethods } from "./outdated-nodes.js";
 import { Rebalancer } from "./rebalancer.js";
 import type { Releases } from "./releases.js";
 import { MAX_ATTEMPTS, retryWithOwner } from "./retry-with-owner.js";
@@ -102,7 +104,10 @@ export class Departures {
 		const located = withOptions(runtime.place(), placement).spawnFn(entryOf(id), ["locate"]);
 		if ((await located.outcome()).status !== "ok") return;
 		const from = { host: nodes.instanceOf(address.node), key: address.key };
-		await this.#move({ id, module, from, to: nodes.instanceOf(located.node!) });
+		if (await this.#move({ id, module, from, to: nodes.instanceOf(located.node!) })) return;
+		// Only reminders reach the actor there, so it starts afresh, as in a drain.
+		if (nodesWithoutMethods(runtime.nodes(), identityOf(id)!.entry).includes(address.node))
+			await nodes.at(from.host).spawnFn(endIdentity, id);
 	}
 
 	/** The node ends, and its actors do. Resolves when they live on other nodes. */
@@ -116,11 +121,12 @@ export class Departures {
 	 * @param grace for how many milliseconds failed saves are retried, and busy actors are waited for
 	 */
 	async vacate(ids: readonly string[], grace?: number): Promise<Unsaved> {
-		const { nodes, sharesStore } = this.#options;
+		const { runtime, nodes, sharesStore } = this.#options;
 		const unfit = nodes.members().filter((member) => member === nodes.self || !sharesStore(member));
-		const exclude = [...unfit.map((member) => nodes.nameOf(member)!), ...nodes.others()];
+		const others = [...unfit.map((member) => nodes.nameOf(member)!), ...nodes.others()];
 		const taken = new Set<string>();
 		for (const entry of new Set(ids.map((id) => identityOf(id)!.entry))) {
+			const exclude = [...others, ...(knowsMethods(entry) ? nodesWithoutMethods(runtime.nodes(), entry) : [])];
 			if (await this.#canPlace(entry, { exclude })) taken.add(entry);
 		}
 		const threads = await this.#byThread(ids.filter((id) => taken.has(identityOf(id)!.entry)));
@@ -249,10 +255,12 @@ export class Departures {
 	}
 
 	async #findUnfit(members: readonly string[]): Promise<readonly string[]> {
-		const { nodes, activations } = this.#options;
+		const { nodes, activations, releases } = this.#options;
 		let unfit = members;
 		for (const entry of new Set(Array.from(activations.keys(), (id) => identityOf(id)!.entry))) {
-			const outcomes = await Promise.all(unfit.map((one) => this.#locate(entry, { node: nodes.nameOf(one) ?? one })));
+			const exclude = await releases.outdated(entry, learnClass(entry).module);
+			const locate = (member: string) => this.#locate(entry, { node: nodes.nameOf(member) ?? member, exclude });
+			const outcomes = await Promise.all(unfit.map(locate));
 			unfit = unfit.filter((_, at) => isUnschedulable(outcomes[at]!));
 		}
 		return unfit;

@@ -19,6 +19,7 @@ import {
 } from "./identity-calls.js";
 import { isLastNodeError, NodeChoice } from "./node-choice.js";
 import { type NodeNames, UndiscoveredNodes } from "./node-names.js";
+import { nodesWithoutMethods } from "./outdated-nodes.js";
 import { isSuperseded, superseded } from "./owner-claims.js";
 import type { Releases } from "./releases.js";
 import { MAX_ATTEMPTS, MAX_DELAY_MS } from "./retry-with-owner.js";
@@ -192,9 +193,11 @@ export class DirectoryOwner {
 		}
 	}
 
-	#chooseNode({ id, module }: ActorLookup, placement: PlacerOptions): JoinHandle<unknown> {
-		const exclude = [...this.#nodes.others(), ...(placement.exclude ?? [])];
-		return chooseNode(this.#runtime, learnClass(identityOf(id)!.entry, module), { ...placement, exclude });
+	#chooseNode({ id, module, needsMethods }: ActorLookup, placement: PlacerOptions): JoinHandle<unknown> {
+		const { entry } = identityOf(id)!;
+		const unfit = needsMethods === true ? nodesWithoutMethods(this.#runtime.nodes(), entry) : [];
+		const exclude = [...this.#nodes.others(), ...unfit, ...(placement.exclude ?? [])];
+		return chooseNode(this.#runtime, learnClass(entry, module), { ...placement, exclude });
 	}
 
 	async #activateAt(host: string, id: string, module: string | undefined): Promise<ActivationAddress> {

@@ -28,6 +28,8 @@ export interface ActorLookup {
 	readonly members?: readonly string[];
 	/** True if the caller is a node of the cluster, and not a program. Releases before 0.4.0 do not send it. */
 	readonly isFromNode?: boolean;
+	/** True if the caller names methods by their own ids, which a node that has only learned of the class lacks. */
+	readonly needsMethods?: boolean;
 }
 
 export interface FoundActor extends ActorAddress {

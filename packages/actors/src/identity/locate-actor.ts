@@ -7,7 +7,7 @@ import { identityOf, unreachableActor } from "./identity.js";
 import { type ActorLookup, askOwner, type FoundActor } from "./identity-calls.js";
 import { isLastNodeError } from "./node-choice.js";
 import type { NodeNames } from "./node-names.js";
-import { missingMethods } from "./outdated-nodes.js";
+import { knowsMethods, missingMethods } from "./outdated-nodes.js";
 import { MAX_ATTEMPTS, MAX_DELAY_MS } from "./retry-with-owner.js";
 
 interface LookupContext {
@@ -22,14 +22,16 @@ export async function locateActor(lookup: ActorLookup, context: LookupContext): 
 	const { runtime, clock, nodes, local } = context;
 	await runtime.settled;
 	let { isMissed } = lookup;
+	const { entry } = identityOf(lookup.id)!;
+	const needsMethods = knowsMethods(entry);
 	for (let attempt = 1; ; attempt += 1) {
 		const owner = local.directory.ownerOf(lookup.id);
 		try {
-			const { isOwner, spot: address, isNew } = await ask(owner, { ...lookup, isMissed }, context);
+			const { isOwner, spot: address, isNew } = await ask(owner, { ...lookup, isMissed, needsMethods }, context);
 			if (isOwner && address === undefined) return undefined;
 			const node = address && nodes.nameOf(address.host);
 			if (node !== undefined) {
-				const lacks = missingMethods(runtime.nodes(), identityOf(lookup.id)!.entry, node);
+				const lacks = missingMethods(runtime.nodes(), entry, node);
 				const more = { ...(lacks.length > 0 && { lacks }), ...(isNew && { isNew }) };
 				return { node, key: address!.key, home: node, generation: 0, ...more };
 			}

@@ -61,6 +61,13 @@ export function missingMethods(nodes: readonly Candidate[], entry: string, name:
 	return [...new Set(missing)].map((id) => id.slice(entry.length + 1));
 }
 
+/** Returns the names of the nodes that offer no method of the class. */
+export const nodesWithoutMethods = (nodes: readonly Candidate[], entry: string): string[] =>
+	offersOf(nodes, entry).flatMap(({ node, methods }) => (methods.length === 0 ? [node.name] : []));
+
+/** Whether this process knows methods of the class by their own ids. */
+export const knowsMethods = (entry: string): boolean => methodsOf(realmFunctions, entry).length > 0;
+
 const isOpen = ({ draining, taints, threads }: Candidate): boolean => !draining && taints.length === 0 && threads > 0;
 
 function startedEarlier(nodes: readonly Candidate[], releases: ReadonlyMap<string, Release>): Candidate[] {
