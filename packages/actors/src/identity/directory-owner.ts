@@ -22,7 +22,7 @@ import { type NodeNames, UndiscoveredNodes } from "./node-names.js";
 import { nodesWithoutMethods } from "./outdated-nodes.js";
 import { isSuperseded, superseded } from "./owner-claims.js";
 import type { Releases } from "./releases.js";
-import { MAX_ATTEMPTS, MAX_DELAY_MS } from "./retry-with-owner.js";
+import { isLinkLoss, MAX_ATTEMPTS, MAX_DELAY_MS } from "./retry-with-owner.js";
 
 /** The errors of a call whose node shut down before it responded. */
 const INTERRUPTED_CODES = /^SKEIN_(LINK_.*|NODE_DRAINING|RUNTIME_CLOSED|TASK_(CANCELLED|EVICTED|LOST)|UNSCHEDULABLE)$/;
@@ -136,14 +136,18 @@ export class DirectoryOwner {
 		}
 	}
 
-	/** Retries a request to a node that is shutting down, until it responds or is gone. */
-	async #askUntilGone<T>(member: string, ask: (node: AddressedSpawns) => PromiseLike<T>): Promise<T> {
+	/** Retries a request until the node responds or is gone. @param mayRetry default: if the node is shutting down */
+	async #askUntilGone<T>(
+		member: string,
+		ask: (node: AddressedSpawns) => PromiseLike<T>,
+		mayRetry = (error: unknown): boolean => this.wasInterrupted(member, error),
+	): Promise<T> {
 		for (let attempt = 1; ; attempt += 1) {
 			try {
 				return await ask(this.#nodes.at(member));
 			} catch (error) {
 				const isGone = this.#nodes.nameOf(member) === undefined;
-				if (attempt >= MAX_ATTEMPTS || isGone || !this.wasInterrupted(member, error)) throw error;
+				if (attempt >= MAX_ATTEMPTS || isGone || !mayRetry(error)) throw error;
 			}
 			await wait(this.#clock, backoff(attempt, 1, MAX_DELAY_MS));
 		}
@@ -202,8 +206,10 @@ export class DirectoryOwner {
 
 	async #activateAt(host: string, id: string, module: string | undefined): Promise<ActivationAddress> {
 		const tells = this.#earlierTells.reportsOf(id);
+		const ask = (node: AddressedSpawns) => node.spawnFn(hostIdentity, id, module, this.#nodes.self, tells);
 		try {
-			return { host, key: await this.#nodes.at(host).spawnFn(hostIdentity, id, module, this.#nodes.self, tells) };
+			// The actor may have started although the response was lost, so no other node is tried.
+			return { host, key: await this.#askUntilGone(host, ask, isLinkLoss) };
 		} catch (error) {
 			if (isSuperseded(error)) this.directory.invalidate();
 			throw error;

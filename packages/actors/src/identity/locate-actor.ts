@@ -8,7 +8,7 @@ import { type ActorLookup, askOwner, type FoundActor } from "./identity-calls.js
 import { isLastNodeError } from "./node-choice.js";
 import type { NodeNames } from "./node-names.js";
 import { knowsMethods, missingMethods } from "./outdated-nodes.js";
-import { MAX_ATTEMPTS, MAX_DELAY_MS } from "./retry-with-owner.js";
+import { isLinkLoss, MAX_ATTEMPTS, MAX_DELAY_MS } from "./retry-with-owner.js";
 
 interface LookupContext {
 	readonly runtime: Runtime;
@@ -39,7 +39,7 @@ export async function locateActor(lookup: ActorLookup, context: LookupContext): 
 			isMissed ||= address !== undefined;
 		} catch (error) {
 			if (isLastNodeError(error) && nodes.isLeaving(nodes.self)) throw error;
-			const mayRetry = !nodes.members().includes(owner) || local.wasInterrupted(owner, error);
+			const mayRetry = !nodes.members().includes(owner) || local.wasInterrupted(owner, error) || isLinkLoss(error);
 			if (attempt >= MAX_ATTEMPTS || !mayRetry) throw error;
 		}
 		if (attempt >= MAX_ATTEMPTS) throw unreachableActor(lookup.id);
