@@ -5,6 +5,7 @@ import type { JoinHandle, Outcome, Runtime } from "@skein/runtime";
 import { type PlacerOptions, withOptions } from "@skein/runtime/seam";
 import { type ActorEntry, describeLastNode } from "./actor-call.js";
 import { isLastNode } from "./identity/node-names.js";
+import { knowsMethods, nodesWithoutMethods } from "./identity/outdated-nodes.js";
 
 /** How often a pending actor checks whether it should go on waiting. */
 export const PENDING_POLL_MS = 100;
@@ -28,6 +29,12 @@ export const chooseNode = (
 	placement: PlacerOptions,
 ): JoinHandle<unknown> =>
 	withOptions(runtime.place(), { ...placement, isPinned: true }).spawnFn(fn as ActorEntry, ["locate"]);
+
+/** Excludes the nodes that have only learned of the class. Calls from here would not find its methods there. */
+export function withMethods(runtime: Runtime, entry: string, placement: PlacerOptions): PlacerOptions {
+	const unfit = placement.local !== true && knowsMethods(entry) ? nodesWithoutMethods(runtime.nodes(), entry) : [];
+	return unfit.length === 0 ? placement : { ...placement, exclude: [...(placement.exclude ?? []), ...unfit] };
+}
 
 /** Resolves with the outcome of `chooseNode`. Aborts that call and rejects if `findError` returns an error meanwhile. */
 export function waitForNode<T>(
@@ -67,7 +74,7 @@ export async function chooseSpawnNode(
 	const refusal = findError();
 	if (refusal !== undefined) throw refusal;
 	// The timeout is meant for calls. A node that responds late must not end the actor, so here it limits only the wait for capacity.
-	const { timeout = 0, ...where } = placement;
+	const { timeout = 0, ...where } = withMethods(runtime, entry.id, placement);
 	try {
 		const located = chooseNode(runtime, entry, timeout === 0 ? where : { pendingTimeout: timeout, ...where });
 		await waitForNode(clock, located, () => (located.status === "pending" ? findError() : undefined));

@@ -49,7 +49,7 @@ it("a run waits for the node that has its function, although another one has cla
 	});
 });
 
-it("a call does not activate an actor on a node that lacks its methods", async () => {
+it("neither a call nor `spawnActor` starts an actor on a node that lacks its methods", async () => {
 	const { program } = await startCluster();
 	const ask = (keys: string) => Promise.all([...keys].map((key) => program.run(() => actorOf(Bell, key).node())));
 	// The other node learns of the class when it has the directory entry of one of these.
@@ -57,6 +57,7 @@ it("a call does not activate an actor on a node that lacks its methods", async (
 	await program.changeNode("owner", { addTaints: [CORDON] });
 	await vi.waitFor(() => expect(program.nodes().some(({ taints }) => taints.length > 0)).toBe(true), PATIENTLY);
 	await expect(ask("0123456789")).rejects.toMatchObject({ code: "SKEIN_UNSCHEDULABLE" });
+	await expect(program.place().spawnActor(Bell).node()).rejects.toMatchObject({ code: "SKEIN_UNSCHEDULABLE" });
 });
 
 it("an actor that a reminder has activated on such a node moves at its next call", async () => {

@@ -18,6 +18,7 @@ import {
 	type VacateResult,
 } from "../actor-call.js";
 import type { ActorHome } from "../actor-home.js";
+import { withMethods } from "../choose-node.js";
 import { entryOf, identityOf } from "./identity.js";
 import {
 	type ActorLookup,
@@ -30,7 +31,7 @@ import {
 } from "./identity-calls.js";
 import { NEWEST_TIMEOUT_MS } from "./node-choice.js";
 import type { NodeNames } from "./node-names.js";
-import { knowsMethods, nodesWithoutMethods } from "./outdated-nodes.js";
+import { nodesWithoutMethods } from "./outdated-nodes.js";
 import { Rebalancer } from "./rebalancer.js";
 import type { Releases } from "./releases.js";
 import { MAX_ATTEMPTS, retryWithOwner } from "./retry-with-owner.js";
@@ -123,11 +124,10 @@ export class Departures {
 	async vacate(ids: readonly string[], grace?: number): Promise<Unsaved> {
 		const { runtime, nodes, sharesStore } = this.#options;
 		const unfit = nodes.members().filter((member) => member === nodes.self || !sharesStore(member));
-		const others = [...unfit.map((member) => nodes.nameOf(member)!), ...nodes.others()];
+		const exclude = [...unfit.map((member) => nodes.nameOf(member)!), ...nodes.others()];
 		const taken = new Set<string>();
 		for (const entry of new Set(ids.map((id) => identityOf(id)!.entry))) {
-			const exclude = [...others, ...(knowsMethods(entry) ? nodesWithoutMethods(runtime.nodes(), entry) : [])];
-			if (await this.#canPlace(entry, { exclude })) taken.add(entry);
+			if (await this.#canPlace(entry, withMethods(runtime, entry, { exclude }))) taken.add(entry);
 		}
 		const threads = await this.#byThread(ids.filter((id) => taken.has(identityOf(id)!.entry)));
 		const options = {
