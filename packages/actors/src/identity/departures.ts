@@ -31,7 +31,6 @@ import {
 } from "./identity-calls.js";
 import { NEWEST_TIMEOUT_MS } from "./node-choice.js";
 import type { NodeNames } from "./node-names.js";
-import { nodesWithoutMethods } from "./outdated-nodes.js";
 import { Rebalancer } from "./rebalancer.js";
 import type { Releases } from "./releases.js";
 import { MAX_ATTEMPTS, retryWithOwner } from "./retry-with-owner.js";
@@ -106,9 +105,9 @@ export class Departures {
 		if ((await located.outcome()).status !== "ok") return;
 		const from = { host: nodes.instanceOf(address.node), key: address.key };
 		if (await this.#move({ id, module, from, to: nodes.instanceOf(located.node!) })) return;
-		// Only reminders reach the actor there, so it starts afresh, as in a drain.
-		if (nodesWithoutMethods(runtime.nodes(), identityOf(id)!.entry).includes(address.node))
-			await nodes.at(from.host).spawnFn(endIdentity, id);
+		// On a node without its methods only reminders reach the actor, so it starts afresh, as in a drain.
+		const { exclude: unfit = [] } = withMethods(runtime, identityOf(id)!.entry, {});
+		if (unfit.includes(address.node)) await nodes.at(from.host).spawnFn(endIdentity, id);
 	}
 
 	/** The node ends, and its actors do. Resolves when they live on other nodes. */
