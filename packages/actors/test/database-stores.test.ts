@@ -233,7 +233,7 @@ it("NATS: a request without a response times out, and the silent connection is r
 	await store.close();
 });
 
-it("NATS: a connection that breaks is an outage, also before the server has greeted", async (context) => {
+it("NATS: a connection that breaks is an outage, also before the handshake", async (context) => {
 	const nats = await startNatsServer();
 	onTestFinished(() => nats.stop());
 	if (nats.missing) context.skip(nats.missing);

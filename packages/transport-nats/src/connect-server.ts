@@ -203,6 +203,6 @@ function describe(cause: Error): string {
 		return "the server is not responding; if it expects TLS first, set nats.tls.handshakeFirst";
 	}
 	if (/unexpected response|JSON/.test(inner.message)) return "the server at that address is not a NATS server";
-	// The client has no better words for a socket that is closed before the server's greeting.
+	// The client has no better words for a socket that is closed before the handshake.
 	return /^$|undefined error/.test(inner.message) ? "the connection was lost" : inner.message;
 }
