@@ -63,8 +63,13 @@ export class CallPlacing {
 	/** Places a call that need not wait for any other. */
 	#placeNow(call: OutgoingCall, frame: Frame, exclude: readonly string[]): void {
 		const { request } = call.plan;
-		const placement = this.#schedule(call, exclude.length === 0 ? request : excluding(request, exclude));
-		if (placement === undefined) return;
+		let placement: Placement;
+		try {
+			placement = placeCall(this.#options, call, exclude.length === 0 ? request : excluding(request, exclude));
+		} catch (error) {
+			this.#owner.unplaced(call, error as Error);
+			return;
+		}
 		if (!placement.ok) {
 			if (exclude.length === 0) this.#wait(call, frame, placement);
 			else if (placement.code === "SKEIN_NODE_OVERLOADED" && this.failing.names().length > 0)
@@ -74,15 +79,6 @@ export class CallPlacing {
 		}
 		if (call.plan.booking !== undefined) recordChoice(call, frame, placement.gpus);
 		this.#owner.send(call, frame, placement.node, false);
-	}
-
-	#schedule(call: OutgoingCall, request: OutgoingCall["plan"]["request"]): Placement | undefined {
-		try {
-			return placeCall(this.#options, call, request);
-		} catch (error) {
-			this.#owner.unplaced(call, error as Error);
-			return undefined;
-		}
 	}
 
 	/** A call of higher priority may preempt others if that helps. Otherwise it waits. */
