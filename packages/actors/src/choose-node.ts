@@ -5,7 +5,7 @@ import type { JoinHandle, Outcome, Runtime } from "@skein/runtime";
 import { type PlacerOptions, withOptions } from "@skein/runtime/seam";
 import { type ActorEntry, describeLastNode } from "./actor-call.js";
 import { isLastNode } from "./identity/node-names.js";
-import { knowsMethods, nodesWithoutMethods } from "./identity/outdated-nodes.js";
+import { knowsMethods } from "./identity/outdated-nodes.js";
 
 /** How often a pending actor checks whether it should go on waiting. */
 export const PENDING_POLL_MS = 100;
@@ -22,18 +22,20 @@ interface Home {
 /**
  * Resolves with the name of the node, once a thread there has loaded the class. The call does not move to an idle node.
  * Actors stay for long, so a node that is busy for a moment must still get its share of them.
+ * @param needsMethods whether the caller calls methods by their own ids, which a node that has only learned of the class does not offer
  */
-export const chooseNode = (
+export function chooseNode(
 	runtime: Runtime,
-	{ fn }: RegisteredFunction,
+	{ id, fn }: RegisteredFunction,
 	placement: PlacerOptions,
-): JoinHandle<unknown> =>
-	withOptions(runtime.place(), { ...placement, isPinned: true }).spawnFn(fn as ActorEntry, ["locate"]);
-
-/** Excludes the nodes that have only learned of the class. Calls from here would not find its methods there. */
-export function withMethods(runtime: Runtime, entry: string, placement: PlacerOptions): PlacerOptions {
-	const unfit = placement.local !== true && knowsMethods(entry) ? nodesWithoutMethods(runtime.nodes(), entry) : [];
-	return unfit.length === 0 ? placement : { ...placement, exclude: [...(placement.exclude ?? []), ...unfit] };
+	needsMethods = knowsMethods(id),
+): JoinHandle<unknown> {
+	let where: PlacerOptions = { ...placement, isPinned: true };
+	if (needsMethods) where = { ...where, methodsOf: id };
+	// The scheduler takes it for granted that this node has what it asks for.
+	if (needsMethods && !knowsMethods(id))
+		where = { ...where, exclude: [...(where.exclude ?? []), runtime.nodes()[0]!.name] };
+	return withOptions(runtime.place(), where).spawnFn(fn as ActorEntry, ["locate"]);
 }
 
 /** Resolves with the outcome of `chooseNode`. Aborts that call and rejects if `findError` returns an error meanwhile. */
@@ -74,7 +76,7 @@ export async function chooseSpawnNode(
 	const refusal = findError();
 	if (refusal !== undefined) throw refusal;
 	// The timeout is meant for calls. A node that responds late must not end the actor, so here it limits only the wait for capacity.
-	const { timeout = 0, ...where } = withMethods(runtime, entry.id, placement);
+	const { timeout = 0, ...where } = placement;
 	try {
 		const located = chooseNode(runtime, entry, timeout === 0 ? where : { pendingTimeout: timeout, ...where });
 		await waitForNode(clock, located, () => (located.status === "pending" ? findError() : undefined));

@@ -15,11 +15,10 @@ import {
 	currentService,
 	findCurrentTask,
 	type NodeService,
-	withOptions,
 } from "@skein/runtime/seam";
-import { type ActorEntry, learnClass, sumUnsaved, type Unsaved } from "./actor-call.js";
+import { learnClass, sumUnsaved, type Unsaved } from "./actor-call.js";
 import type { ActorHome } from "./actor-home.js";
-import { withMethods } from "./choose-node.js";
+import { chooseNode } from "./choose-node.js";
 import type { Dismissals } from "./dismissals.js";
 import type { ActorRequest } from "./home-actor.js";
 import type { HostedSessions } from "./host-actor.js";
@@ -120,9 +119,8 @@ async function canPlaceElsewhere(
 	{ entry, module, words }: ActorRequest,
 	node: string,
 ): Promise<boolean> {
-	const where = withMethods(runtime, entry, words);
-	const by = withOptions(runtime.place(), { ...where, pendingTimeout: PENDING_TIMEOUT_MS, timeout: LOCATE_TIMEOUT_MS });
-	const located = await by.spawnFn(learnClass(entry, module).fn as ActorEntry, ["locate"]).outcome();
+	const where = { ...words, pendingTimeout: PENDING_TIMEOUT_MS, timeout: LOCATE_TIMEOUT_MS };
+	const located = await chooseNode(runtime, learnClass(entry, module), where).outcome();
 	return located.status === "ok" && located.value !== node;
 }
 

@@ -86,6 +86,8 @@ export class Member implements NodeView {
 	readonly connection: Connection = new Connection();
 	/** The functions that calls from here can use. The result is undefined if its functions are not known. */
 	functions: Set<string> | undefined;
+	/** It is replaced when it changes, so that copies of the node can share it. */
+	actorClasses: ReadonlySet<string> | undefined;
 	readonly #fits: Fits;
 	/** The offered functions by their ids and earlier ids. */
 	readonly #offers = new Map<string, Offer>();
@@ -146,6 +148,7 @@ export class Member implements NodeView {
 		if (functions !== undefined) this.#replaceOffers(functions);
 		else {
 			this.functions = undefined;
+			this.actorClasses = undefined;
 			this.offersVersion += 1;
 		}
 	}
@@ -204,6 +207,13 @@ export class Member implements NodeView {
 		if (offer === undefined || this.functions === undefined) return;
 		if (this.#fits(own.id, offer.function)) this.functions.add(own.id).add(name);
 		else for (const id of [own.id, name]) this.functions.delete(id);
+		for (const id of [own.id, name]) this.#noteClassOf(id);
+	}
+
+	/** The id of a method is that of its class, `#` and its name. */
+	#noteClassOf(id: string): void {
+		const of = id.slice(0, Math.max(0, id.lastIndexOf("#")));
+		if (of !== "" && this.actorClasses?.has(of) === false) this.actorClasses = new Set(this.actorClasses).add(of);
 	}
 
 	/** Counts the load of a call that was sent there, and takes it off when the call has completed. */
@@ -283,6 +293,7 @@ export class Member implements NodeView {
 		this.#offers.clear();
 		this.#offered = 0;
 		this.functions = new Set();
+		this.actorClasses = new Set();
 		this.#offer(functions);
 	}
 

@@ -28,6 +28,13 @@ describe("the functions of a peer", () => {
 		expect(a.offersVersion).not.toBe(offersVersion);
 	});
 
+	it("say of which actor classes it has methods, even if their types do not fit", () => {
+		const a = peer({ functions: offer("Learned", "Room", "Room#join") }, (id) => !id.includes("#"));
+		a.receive({ kind: "functions", functions: offer("Cart", "Cart#add") });
+		expect(a.functions).toEqual(new Set(["Learned", "Room", "Cart"]));
+		expect(a.actorClasses).toEqual(new Set(["Room", "Cart"]));
+	});
+
 	it("that it names twice have the later index, and those after them keep theirs", () => {
 		const a = peer({ functions: offer("f", "g", "f", "h") });
 		expect(["f", "g", "h"].map((id) => a.offer(id)?.index)).toEqual([2, 1, 3]);

@@ -22,6 +22,12 @@ describe("a node is refused", () => {
 			[{ rule: "function", message: "does not offer app/f", mayChange: false }],
 		],
 		[
+			"that offers an actor class without its methods",
+			{ function: "app/Room", methodsOf: "app/Room" },
+			{ functions: new Set(["app/Room"]), actorClasses: new Set() },
+			[{ rule: "methods", message: "does not offer the methods of app/Room", mayChange: false }],
+		],
+		[
 			"that is busy",
 			{},
 			{ busy: true },

@@ -1,4 +1,5 @@
 // Tests a cluster in which one node has other entries, and so lacks an actor's class and a workflow.
+import { randomUUID } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,15 +7,18 @@ import { actorOf, actorsOf, createRuntime, type Runtime } from "skein";
 import { durable } from "skein/durable";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
+import { askNode, whereAmI } from "../fixtures/functions.js";
 import { Bell, report } from "../fixtures/role.js";
 
 const CORDON = { key: "skein/unschedulable", effect: "NoSchedule" } as const;
+const UNSCHEDULABLE = { code: "SKEIN_UNSCHEDULABLE" };
 const PATIENTLY = { timeout: 60_000 };
 
 interface Cluster {
 	readonly program: Runtime;
 	readonly owner: NodeProcess;
 	startOwner(): Promise<NodeProcess>;
+	startOther(name: string): Promise<NodeProcess>;
 }
 
 /** Starts the node `other`, and the node `owner`, which alone has the module. */
@@ -35,7 +39,16 @@ async function startCluster(): Promise<Cluster> {
 	const discovery = { static: [other.address, owner.address] };
 	const program = await createRuntime({ pool: { threads: 0 }, discovery, actors, durable: runs });
 	onTestFinished(() => program.shutdown());
-	return { program, owner, startOwner };
+	return { program, owner, startOwner, startOther: (name) => start(name, "--seed", other.address) };
+}
+
+/** Resolves when the program and the other node know of the cordon. */
+async function cordonOwner(program: Runtime): Promise<void> {
+	await program.changeNode("owner", { addTaints: [CORDON] });
+	await vi.waitFor(async () => {
+		await expect(program.place().onNode("owner").spawnFn(whereAmI)).rejects.toMatchObject(UNSCHEDULABLE);
+		await expect(program.place().onNode("other").spawnFn(askNode, "owner")).rejects.toMatchObject(UNSCHEDULABLE);
+	}, PATIENTLY);
 }
 
 it("a run waits for the node that has its function, although another one has claimed it", async () => {
@@ -54,10 +67,25 @@ it("neither a call nor `spawnActor` starts an actor on a node that lacks its met
 	const ask = (keys: string) => Promise.all([...keys].map((key) => program.run(() => actorOf(Bell, key).node())));
 	// The other node learns of the class when it has the directory entry of one of these.
 	await ask("abcdefghijklmnopqrstuvwxyz");
-	await program.changeNode("owner", { addTaints: [CORDON] });
-	await vi.waitFor(() => expect(program.nodes().some(({ taints }) => taints.length > 0)).toBe(true), PATIENTLY);
-	await expect(ask("0123456789")).rejects.toMatchObject({ code: "SKEIN_UNSCHEDULABLE" });
-	await expect(program.place().spawnActor(Bell).node()).rejects.toMatchObject({ code: "SKEIN_UNSCHEDULABLE" });
+	await cordonOwner(program);
+	await expect(ask("0123456789")).rejects.toMatchObject(UNSCHEDULABLE);
+	const spawned = program.place().spawnActor(Bell).node();
+	await expect(spawned).rejects.toMatchObject(UNSCHEDULABLE);
+	await expect(spawned).rejects.toThrow(/do not offer the methods of \S*Bell/);
+});
+
+it("an actor that waits for a node does not start on a new one that lacks its methods", async () => {
+	const { program, startOther } = await startCluster();
+	await cordonOwner(program);
+	const spawned = program.place().waitForNodes().spawnActor(Bell).node();
+	await startOther("late");
+	await vi.waitFor(async () => {
+		await expect(program.run(() => actorOf(Bell, randomUUID()).node())).rejects.toMatchObject(UNSCHEDULABLE);
+		const offered = program.nodes().find(({ name }) => name === "late")?.functions ?? [];
+		expect([...offered]).toContainEqual(expect.stringMatching(/Bell$/));
+	}, PATIENTLY);
+	await program.changeNode("owner", { removeTaints: [CORDON] });
+	expect(await spawned).toBe("owner");
 });
 
 it("an actor that a reminder has activated on such a node moves at its next call", async () => {

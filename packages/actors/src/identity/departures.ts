@@ -8,17 +8,10 @@
  */
 import { type Clock, isSkeinError, LinkedQueue, wait } from "@skein/kernel";
 import type { Outcome, Runtime } from "@skein/runtime";
-import { type PlacerOptions, withOptions } from "@skein/runtime/seam";
-import {
-	type ActorEntry,
-	learnClass,
-	MAX_CONCURRENT_MOVES,
-	sumUnsaved,
-	type Unsaved,
-	type VacateResult,
-} from "../actor-call.js";
+import type { PlacerOptions } from "@skein/runtime/seam";
+import { learnClass, MAX_CONCURRENT_MOVES, sumUnsaved, type Unsaved, type VacateResult } from "../actor-call.js";
 import type { ActorHome } from "../actor-home.js";
-import { withMethods } from "../choose-node.js";
+import { chooseNode } from "../choose-node.js";
 import { entryOf, identityOf } from "./identity.js";
 import {
 	type ActorLookup,
@@ -31,6 +24,7 @@ import {
 } from "./identity-calls.js";
 import { NEWEST_TIMEOUT_MS } from "./node-choice.js";
 import type { NodeNames } from "./node-names.js";
+import { knowsMethods } from "./outdated-nodes.js";
 import { Rebalancer } from "./rebalancer.js";
 import type { Releases } from "./releases.js";
 import { MAX_ATTEMPTS, retryWithOwner } from "./retry-with-owner.js";
@@ -98,16 +92,17 @@ export class Departures {
 		const { runtime, nodes, here, releases } = this.#options;
 		const { id, module } = lookup;
 		const address = await here.find({ ...lookup, isSought: true });
-		const outdated = await releases.outdated(identityOf(id)!.entry, module);
+		const entry = learnClass(identityOf(id)!.entry, module);
+		const outdated = await releases.outdated(entry.id, module);
 		if (address === undefined || !outdated.includes(address.node)) return;
 		const placement = { exclude: [...outdated, ...nodes.others()], pendingTimeout: NEWEST_TIMEOUT_MS };
-		const located = withOptions(runtime.place(), placement).spawnFn(entryOf(id), ["locate"]);
+		const located = chooseNode(runtime, entry, placement);
 		if ((await located.outcome()).status !== "ok") return;
 		const from = { host: nodes.instanceOf(address.node), key: address.key };
 		if (await this.#move({ id, module, from, to: nodes.instanceOf(located.node!) })) return;
 		// On a node without its methods only reminders reach the actor, so it starts afresh, as in a drain.
-		const { exclude: unfit = [] } = withMethods(runtime, identityOf(id)!.entry, {});
-		if (unfit.includes(address.node)) await nodes.at(from.host).spawnFn(endIdentity, id);
+		const offered = runtime.nodes().find(({ name }) => name === address.node)?.actorClasses;
+		if (knowsMethods(entry.id) && offered?.has(entry.id) === false) await nodes.at(from.host).spawnFn(endIdentity, id);
 	}
 
 	/** The node ends, and its actors do. Resolves when they live on other nodes. */
@@ -121,12 +116,12 @@ export class Departures {
 	 * @param grace for how many milliseconds failed saves are retried, and busy actors are waited for
 	 */
 	async vacate(ids: readonly string[], grace?: number): Promise<Unsaved> {
-		const { runtime, nodes, sharesStore } = this.#options;
+		const { nodes, sharesStore } = this.#options;
 		const unfit = nodes.members().filter((member) => member === nodes.self || !sharesStore(member));
 		const exclude = [...unfit.map((member) => nodes.nameOf(member)!), ...nodes.others()];
 		const taken = new Set<string>();
 		for (const entry of new Set(ids.map((id) => identityOf(id)!.entry))) {
-			if (await this.#canPlace(entry, withMethods(runtime, entry, { exclude }))) taken.add(entry);
+			if ((await this.#locate(entry, { exclude })).status === "ok") taken.add(entry);
 		}
 		const threads = await this.#byThread(ids.filter((id) => taken.has(identityOf(id)!.entry)));
 		const options = {
@@ -236,13 +231,12 @@ export class Departures {
 
 	/** Asks the owner of the id to let the actor move from here to another node, if the scheduler would place it there. */
 	async #moveTo(id: string, to: string): Promise<boolean> {
-		const { nodes, releases } = this.#options;
+		const { nodes } = this.#options;
 		const key = await this.#threadOf(id);
 		if (key === undefined || nodes.isLeaving(nodes.self) || nodes.isLeaving(to)) return false;
 		const { id: entry, module } = learnClass(identityOf(id)!.entry);
 		const node = nodes.nameOf(to)!;
-		if ((await releases.outdated(entry, module)).includes(node) || !(await this.#canPlace(entry, { node })))
-			return false;
+		if ((await this.#locateAt(entry, node)).status !== "ok") return false;
 		const hasMoved = await this.#move({ id, module, from: { host: nodes.self, key }, to });
 		return hasMoved && this.#reportMove(id, node);
 	}
@@ -254,30 +248,25 @@ export class Departures {
 	}
 
 	async #findUnfit(members: readonly string[]): Promise<readonly string[]> {
-		const { nodes, activations, releases } = this.#options;
+		const { nodes, activations } = this.#options;
 		let unfit = members;
 		for (const entry of new Set(Array.from(activations.keys(), (id) => identityOf(id)!.entry))) {
-			const exclude = await releases.outdated(entry, learnClass(entry).module);
-			const locate = (member: string) => this.#locate(entry, { node: nodes.nameOf(member) ?? member, exclude });
-			const outcomes = await Promise.all(unfit.map(locate));
+			const outcomes = await Promise.all(unfit.map((member) => this.#locateAt(entry, nodes.nameOf(member) ?? member)));
 			unfit = unfit.filter((_, at) => isUnschedulable(outcomes[at]!));
 		}
 		return unfit;
 	}
 
-	/** Whether the scheduler would place an actor of the class there. */
-	async #canPlace(entry: string, where: PlacerOptions): Promise<boolean> {
-		return (await this.#locate(entry, where)).status === "ok";
+	/** Asks whether the scheduler would move an actor of the class to that node. It moves none to an outdated one. */
+	async #locateAt(entry: string, node: string): Promise<Outcome<unknown>> {
+		const exclude = await this.#options.releases.outdated(entry, learnClass(entry).module);
+		return this.#locate(entry, { node, exclude });
 	}
 
 	#locate(entry: string, where: PlacerOptions): Promise<Outcome<unknown>> {
 		// A node that accepts the call may still have to start a thread and load the class.
-		const by = withOptions(this.#options.runtime.place(), {
-			...where,
-			pendingTimeout: ACTIVATION_TIMEOUT_MS,
-			timeout: "30s",
-		});
-		return by.spawnFn(learnClass(entry).fn as ActorEntry, ["locate"]).outcome();
+		const placement = { ...where, pendingTimeout: ACTIVATION_TIMEOUT_MS, timeout: "30s" } as const;
+		return chooseNode(this.#options.runtime, learnClass(entry), placement).outcome();
 	}
 
 	/** Undefined if the actor does not live here. */

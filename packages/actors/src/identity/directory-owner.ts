@@ -19,7 +19,6 @@ import {
 } from "./identity-calls.js";
 import { isLastNodeError, NodeChoice } from "./node-choice.js";
 import { type NodeNames, UndiscoveredNodes } from "./node-names.js";
-import { nodesWithoutMethods } from "./outdated-nodes.js";
 import { isSuperseded, superseded } from "./owner-claims.js";
 import type { Releases } from "./releases.js";
 import { isLinkLoss, MAX_ATTEMPTS, MAX_DELAY_MS } from "./retry-with-owner.js";
@@ -198,10 +197,9 @@ export class DirectoryOwner {
 	}
 
 	#chooseNode({ id, module, needsMethods }: ActorLookup, placement: PlacerOptions): JoinHandle<unknown> {
-		const { entry } = identityOf(id)!;
-		const unfit = needsMethods === true ? nodesWithoutMethods(this.#runtime.nodes(), entry) : [];
-		const exclude = [...this.#nodes.others(), ...unfit, ...(placement.exclude ?? [])];
-		return chooseNode(this.#runtime, learnClass(entry, module), { ...placement, exclude });
+		const exclude = [...this.#nodes.others(), ...(placement.exclude ?? [])];
+		const entry = learnClass(identityOf(id)!.entry, module);
+		return chooseNode(this.#runtime, entry, { ...placement, exclude }, needsMethods);
 	}
 
 	async #activateAt(host: string, id: string, module: string | undefined): Promise<ActivationAddress> {

@@ -61,10 +61,6 @@ export function missingMethods(nodes: readonly Candidate[], entry: string, name:
 	return [...new Set(missing)].map((id) => id.slice(entry.length + 1));
 }
 
-/** Returns the names of the nodes that offer no method of the class. */
-export const nodesWithoutMethods = (nodes: readonly Candidate[], entry: string): string[] =>
-	offersOf(nodes, entry).flatMap(({ node, methods }) => (methods.length === 0 ? [node.name] : []));
-
 /** Whether this process knows methods of the class by their own ids. */
 export const knowsMethods = (entry: string): boolean => methodsOf(realmFunctions, entry).length > 0;
 

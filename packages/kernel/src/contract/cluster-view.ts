@@ -91,6 +91,8 @@ export interface NodeView extends NodeDescription, NodeState {
 	readonly services?: readonly string[];
 	/** Ids of the functions that the node can run. If absent, it takes any function. */
 	readonly functions?: ReadonlySet<string> | undefined;
+	/** @internal Ids of the actor classes of which the node offers methods, whatever their types. If absent, it may offer any. */
+	readonly actorClasses?: ReadonlySet<string> | undefined;
 	/** The node's side in a network partition. Known only for the local node, and only if `cluster.split` is set. */
 	readonly standing?: Standing | undefined;
 	/** @internal How many lost nodes may continue on the other side of a partition. Known only for the local node. */

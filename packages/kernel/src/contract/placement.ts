@@ -15,6 +15,8 @@ import type { CallGroup, ClusterView, NodeView } from "./cluster-view.js";
 export interface PlacementRequest extends NodeSelection {
 	/** Id of the function. Only nodes that offer it are considered. If absent, any node is. */
 	readonly function?: string;
+	/** @internal Id of an actor class. Only nodes that offer methods of it are considered. */
+	readonly methodsOf?: string;
 	/** The resources that the call holds while it runs. Default: none. */
 	readonly resources?: ResourceRequest;
 	/** The taints that the call tolerates. Default: none. */

@@ -77,11 +77,12 @@ export function compilePlan(entry: RegisteredFunction, ...layers: readonly (Plan
 	for (const layer of layers) if (layer !== undefined) checkOptionValues(entry.id, optionsOf(layer));
 	const merged = mergeOptions([entry.options, ...layers]);
 	const { local = false, gang = false, logs = false, background = false, countsWaiting = false, ...rest } = merged;
-	const { fence: _, oneWay: _oneWay, isPinned = false, node, exclude, data, resources = {}, ...options } = rest;
+	const { fence: _, oneWay: _oneWay, isPinned = false, resources = {}, ...others } = rest;
+	const { node, exclude, methodsOf, data, ...options } = others;
 	const overrides = mergeOptions(layers);
 	if (Object.keys(overrides).length > 0) checkOptions(entry.id, options);
 	const amounts = amountsOf(entry.id, resources);
-	const request = requestOf(entry, options, amounts === undefined ? undefined : resources, { node, exclude, data });
+	const request = requestOf(entry, options, amounts === undefined ? undefined : resources, others);
 	const time = (key: "timeout" | "runTimeout" | "pendingTimeout" | "stopGrace"): number | undefined =>
 		options[key] === undefined ? undefined : parseDuration(options[key], `${entry.id}: ${key}`);
 	const claim = claimOf(request, amounts, { gang, stopGrace: time("stopGrace"), tasks: options.tasks });
@@ -143,7 +144,7 @@ function requestOf(
 	{ id, service }: RegisteredFunction,
 	options: DistributedOptions,
 	resources: ResourceRequest | undefined,
-	{ node, exclude, data }: { readonly [K in "node" | "exclude" | "data"]: PlanOverrides[K] },
+	{ node, exclude, methodsOf, data }: PlanOverrides,
 ): PlacementRequest {
 	const { affinity = {}, tolerations, spread, priority, preemptible } = options;
 	const fields = {
@@ -157,6 +158,7 @@ function requestOf(
 		service,
 		node,
 		exclude,
+		methodsOf,
 		data,
 		labels: options.labels,
 		topologySpread: options.topologySpread,
@@ -182,6 +184,7 @@ function optionsOf(overrides: PlanOverrides): DistributedOptions {
 		fence: _fence,
 		node: _node,
 		exclude: _exclude,
+		methodsOf: _methodsOf,
 		data: _data,
 		...options
 	} = overrides;

@@ -13,6 +13,8 @@ export interface PlanOverrides extends DistributedOptions {
 	readonly node?: string;
 	/** Allows none of these nodes. */
 	readonly exclude?: readonly string[];
+	/** @internal Allows only other nodes that offer methods of this actor class, and this node. */
+	readonly methodsOf?: string;
 	/** The call is placed together with others. */
 	readonly gang?: boolean;
 	/** @internal The call waits on the node that the scheduler has chosen, even if another becomes idle. */

@@ -121,7 +121,7 @@ export function copyNode(
 		busy: node.busy === true,
 		gpuFree,
 		calls,
-		...(functions === undefined ? {} : { functions }),
+		...(functions === undefined ? {} : { functions, actorClasses: node.actorClasses }),
 		...(services === undefined ? {} : { services }),
 	};
 }

@@ -5,6 +5,7 @@ import type { GpuNeed } from "../gpus.js";
 import { countSuiting, deviceCount, freeShare, suits } from "../gpus.js";
 import type { Need } from "../resources.js";
 import { amountOf, fits, formatAmount } from "../resources.js";
+import { offers } from "./mandatory-filters.js";
 import type { NodeCheck, NodeFilter, PreparedRequest, Refusal } from "./node-filter.js";
 
 /** If the request names a node, accepts only that node. */
@@ -70,6 +71,29 @@ const serviceOffered: NodeFilter = {
 					mayChange: false,
 					phrase: `do not have the service ${service}`,
 					remedy: `start nodes with the service ${service}`,
+				},
+			],
+		};
+	},
+};
+
+/** Refuses the nodes that offer an actor class without its methods, because they have only learned of it from another process. */
+const methodsOffered: NodeFilter = {
+	name: "methods",
+	prepare({ request }) {
+		const { methodsOf: id } = request;
+		if (id === undefined) return undefined;
+		return {
+			// The rule `function` refuses a node without the class.
+			accepts: (node) => node.actorClasses?.has(id) !== false || !offers(node, id),
+			steady: true,
+			hopeless: () => true,
+			refuse: () => [
+				{
+					message: `does not offer the methods of ${id}`,
+					mayChange: false,
+					phrase: `do not offer the methods of ${id}`,
+					remedy: `load the module of ${id} on nodes`,
 				},
 			],
 		};
@@ -208,4 +232,5 @@ export const builtInFilters: readonly NodeFilter[] = [
 	affinityMatched,
 	resourcesFit,
 	serviceOffered,
+	methodsOffered,
 ];
