@@ -86,7 +86,7 @@ export class Member implements NodeView {
 	readonly connection: Connection = new Connection();
 	/** The functions that calls from here can use. The result is undefined if its functions are not known. */
 	functions: Set<string> | undefined;
-	/** It is replaced when it changes, so that copies of the node can share it. */
+	/** @internal It is replaced when it changes, so that copies of the node can share it. */
 	actorClasses: ReadonlySet<string> | undefined;
 	readonly #fits: Fits;
 	/** The offered functions by their ids and earlier ids. */
