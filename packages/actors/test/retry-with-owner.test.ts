@@ -1,5 +1,5 @@
 // Tests the retries of the move that a new method needs, while nodes of a rolling update come and go.
-import { realClock } from "@skein/kernel";
+import { realClock, SkeinError } from "@skein/kernel";
 import { expect, it, vi } from "vitest";
 import { superseded } from "../src/identity/owner-claims.js";
 import { retryWithOwner } from "../src/identity/retry-with-owner.js";
@@ -31,6 +31,11 @@ it("repeats a request that was lost with an owner that shuts down", async () => 
 it("repeats a request that has reached a former owner", async () => {
 	expect(await countAttempts(() => Promise.reject(superseded()))).toBe(2);
 	expect(await countAttempts((cluster) => Object.assign(cluster, { owner: "new" }))).toBe(2);
+});
+
+it("repeats a request whose link has broken", async () => {
+	const cause = new SkeinError("SKEIN_LINK_CLOSED", "the link closed");
+	expect(await countAttempts(() => Promise.reject(new SkeinError("SKEIN_TASK_LOST", "lost", { cause })))).toBe(2);
 });
 
 it("does not repeat a request while the owner stays", async () => {

@@ -30,7 +30,7 @@ export async function retryWithOwner(
 			if (ownerOf(id) === owner) return;
 		} catch (error) {
 			const isLeaving = owner !== nodes.self && nodes.isLeaving(owner);
-			if (!isLeaving && !isSuperseded(error) && ownerOf(id) === owner) throw error;
+			if (!isLeaving && !isSuperseded(error) && !isLinkLoss(error) && ownerOf(id) === owner) throw error;
 		}
 		await wait(clock, backoff(attempt, 1, MAX_DELAY_MS));
 	}
