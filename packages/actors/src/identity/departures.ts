@@ -75,7 +75,7 @@ export class Departures {
 			clock,
 			self: nodes.self,
 			members: () => nodes.members().filter(options.sharesStore),
-			countTaints: (member) => nodes.countTaints(member),
+			countTaints: () => nodes.countTaints(),
 			activeIds: () => activations.keys(),
 			count: (member) => nodes.at(member).spawnFn(countIdentities),
 			findUnfit: (members) => this.#findUnfit(members),

@@ -48,8 +48,9 @@ export class NodeNames {
 		return this.#nodes().find((node) => instanceOf(node) === instance)?.draining ?? true;
 	}
 
-	countTaints(instance: string): number {
-		return this.#nodes().find((node) => instanceOf(node) === instance)?.taints.length ?? 0;
+	/** Returns the number of taints of each node. */
+	countTaints(): Map<string, number> {
+		return new Map(this.#nodes().map((node) => [instanceOf(node), node.taints.length]));
 	}
 
 	/** Returns the instance of the node with that name. */

@@ -13,7 +13,7 @@ export interface RebalancerOptions {
 	readonly clock: Clock;
 	/** Returns the instances of the nodes on which such actors live, this one among them. */
 	readonly members: () => readonly string[];
-	readonly countTaints: (member: string) => number;
+	readonly countTaints: () => ReadonlyMap<string, number>;
 	readonly self: string;
 	/** Returns the ids of the actors that live here. */
 	readonly activeIds: () => Iterable<string>;
@@ -63,7 +63,8 @@ export class Rebalancer {
 
 	#listMembers(): Map<string, number> {
 		const { members, countTaints } = this.#options;
-		return new Map(members().map((member) => [member, countTaints(member)]));
+		const taints = countTaints();
+		return new Map(members().map((member) => [member, taints.get(member) ?? 0]));
 	}
 
 	async #run(): Promise<void> {
