@@ -141,6 +141,23 @@ it.for(["a step that calls a keyed actor", "a function without steps"] as const)
 		),
 );
 
+it("any number of cordons does not fail a run that tolerates none", () =>
+	explore(
+		async ({ cluster }) => {
+			const run = await durable({ retries: 0 }).spawnFn(order, "a step that calls a keyed actor");
+			for (const _ of numbers(12)) {
+				while ((await run.status()) !== "running") await pause(100);
+				await pause(200);
+				await cluster.program.changeNode("node-1", { addTaints: [{ key: CORDON, effect: "NoSchedule" }] });
+				await pause(30_000);
+				expect(await run.status()).toBe("waiting");
+				await cluster.program.changeNode("node-1", { removeTaints: [{ key: CORDON }] });
+			}
+			expect(await run.result()).toBe(5);
+		},
+		{ nodes: 1, runs: 1, faults: false },
+	));
+
 async function callStopped(): Promise<number> {
 	const calculator = spawnActor(Calculator);
 	await stopActor(calculator);

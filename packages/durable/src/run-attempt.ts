@@ -77,6 +77,8 @@ export class RunAttempt {
 	#call: JoinHandle<unknown> | undefined;
 	#isAborted = false;
 	#mayLend = false;
+	/** Only then may the run come back to a cordoned node. */
+	#hasTolerations = false;
 
 	constructor(run: ClaimedRun, host: AttemptHost) {
 		this.run = run;
@@ -156,6 +158,7 @@ export class RunAttempt {
 		this.token = token;
 		const configured = functions.configured[id];
 		const limit = parseDuration(configured?.timeout ?? options.timeout ?? 0, `${id}: timeout`);
+		this.#hasTolerations = (configured?.tolerations ?? options.tolerations) !== undefined;
 		// The thread ends a function in time, unless that blocks it.
 		const timeout = limit === 0 ? 0 : limit + BLOCKED_GRACE_MS;
 		// The wait for a slot would count towards a time limit.
@@ -235,7 +238,8 @@ export class RunAttempt {
 	}
 
 	#interrupted(node: string | undefined): Promise<void> {
-		const counted = isOnlyCordoned(this.#findNode(node)) ? { cordons: (this.run.head.cordons ?? 0) + 1 } : {};
+		const mayReturn = this.#hasTolerations && isOnlyCordoned(this.#findNode(node));
+		const counted = mayReturn ? { cordons: (this.run.head.cordons ?? 0) + 1 } : {};
 		return this.putBack({ attempts: this.#number + 1, ...counted });
 	}
 

@@ -44,7 +44,7 @@ export interface RunHead {
 	readonly worksAside?: true;
 	/** How often it was moved to another thread for lack of progress, since it last waited or failed. */
 	readonly stalls?: number;
-	/** How often it was interrupted on a cordoned node, since it last waited or failed. */
+	/** How often it was interrupted on a cordoned node, since it last waited or failed. Counted only if it has tolerations. */
 	readonly cordons?: number;
 	/** How many attempts have failed. Absent if none has. */
 	readonly failures?: number;
