@@ -244,6 +244,7 @@ export class ActorHome implements ProgramActors {
 		actor.supervisor?.close(end);
 		actor.finish(end);
 		for (const listener of this.#endListeners) listener(id);
+		if (phase === "starting") this.#instances.placements.cancel(actor);
 		// An instance that is still starting is abandoned when it has started.
 		if (phase !== "starting" || actor.hasMailboxInThread) this.#instances.abandon(actor);
 		onExit?.(end);

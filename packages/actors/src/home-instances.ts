@@ -2,9 +2,8 @@
 import { type Clock, isSkeinError } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
-import { currentThreads, type PlacerOptions } from "@skein/runtime/seam";
+import { currentThreads } from "@skein/runtime/seam";
 import { type ActorEnd, type ActorExit, learnClass } from "./actor-call.js";
-import { chooseSpawnNode } from "./choose-node.js";
 import type { ActorAddress, HomeActor, StartHints } from "./home-actor.js";
 import { HomeSession } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
@@ -12,6 +11,7 @@ import { type PlannedMove, PlannedMoves } from "./planned-moves.js";
 import { Predecessors } from "./predecessors.js";
 import { endSessions } from "./program-end.js";
 import { DRAINED } from "./restart-budget.js";
+import { SpawnPlacements } from "./spawn-placements.js";
 import { ThreadChoice } from "./thread-choice.js";
 
 type Session = HomeSession<HomeActor>;
@@ -29,25 +29,17 @@ export interface HomeInstancesOptions {
 
 /** How many nodes or threads may disappear before an actor is created there. */
 const MAX_ATTEMPTS = 3;
-/** For how many actors that start in one turn of the event loop the scheduler chooses a node. The others go to the same nodes. */
-const MAX_PLACEMENTS_PER_TURN = 64;
 /** How long an actor that starts on a stopping node accepts messages, for those that have waited for its address. */
 const FIRST_MESSAGES_MS = 100;
 const NO_ARGUMENTS = [] as const;
 
-interface Located {
-	readonly nodes: Promise<string>[];
-	count: number;
-}
-
 export class HomeInstances {
 	readonly moves: PlannedMoves = new PlannedMoves();
+	readonly placements: SpawnPlacements;
 	readonly #options: HomeInstancesOptions;
 	readonly #sessions = new Map<string, Session>();
 	readonly #threads: ThreadChoice;
 	readonly #predecessors: Predecessors;
-	/** The nodes that were chosen in this turn of the event loop, by the options of `place()` and then by class. */
-	readonly #located = new Map<PlacerOptions, Map<RegisteredFunction, Located>>();
 	/** The classes for which the scheduler has chosen this node without options. Batches need not ask again while it has no choice. */
 	readonly #ranHere = new WeakSet<RegisteredFunction>();
 	#sessionCount = 0;
@@ -58,6 +50,7 @@ export class HomeInstances {
 
 	constructor(options: HomeInstancesOptions) {
 		this.#options = options;
+		this.placements = new SpawnPlacements(options);
 		this.#threads = new ThreadChoice(options.clock);
 		this.#predecessors = new Predecessors(options.runtime);
 	}
@@ -81,8 +74,8 @@ export class HomeInstances {
 		const { home } = this.#options;
 		const isNear = hints?.isBatched === true && hints.threads !== undefined;
 		let node: string | undefined;
-		if (isNear && this.#ranHere.has(entry) && this.#hasNoChoice()) node = home;
-		else if (!actor.hasMailboxInThread) node = await this.#locate(actor, entry);
+		if (isNear && this.#ranHere.has(entry) && this.placements.hasNoChoice) node = home;
+		else if (!actor.hasMailboxInThread) node = await this.placements.choose(actor, entry);
 		if (isNear && node === home) this.#ranHere.add(entry);
 		if (actor.isOver) return;
 		const local = node === home ? hints : undefined;
@@ -177,24 +170,6 @@ export class HomeInstances {
 
 	close(): void {
 		for (const session of this.#sessions.values()) session.close();
-	}
-
-	/** Chooses the node for an actor. If many actors start together, the later ones go round-robin to the nodes of the first ones. */
-	#locate({ request: { words: placement } }: HomeActor, entry: RegisteredFunction): Promise<string> {
-		if (this.#located.size === 0) setImmediate(() => this.#located.clear());
-		const byClass = this.#located.get(placement) ?? new Map<RegisteredFunction, Located>();
-		const located = byClass.get(entry) ?? { nodes: [], count: 0 };
-		this.#located.set(placement, byClass.set(entry, located));
-		const at = placement.local === true || this.#hasNoChoice() ? 0 : located.count % MAX_PLACEMENTS_PER_TURN;
-		located.count += 1;
-		located.nodes[at] ??= chooseSpawnNode(this.#options, entry, placement);
-		return located.nodes[at];
-	}
-
-	/** True if this is the only node, and it takes calls. */
-	#hasNoChoice(): boolean {
-		const nodes = this.#options.runtime.nodes();
-		return nodes.length === 1 && nodes[0]!.threads > 0 && nodes[0]!.draining !== true && nodes[0]!.taints.length === 0;
 	}
 
 	/** Returns the session for the next actor on the node. */

@@ -1,0 +1,83 @@
+// Tests spawned actors for which there is no node at present.
+import { actor, killActor, place, spawnActor, supervise, watchActor } from "skein";
+import { explore } from "skein/testing";
+import { expect, it, vi } from "vitest";
+import { numbers, pause } from "./promises/notes.js";
+
+const CORDON = "skein/unschedulable";
+const ONE_NODE = { nodes: 1, runs: 1, faults: false };
+const RESTART = { limit: 3, within: "5s" } as const;
+
+@actor({ restart: RESTART })
+class Greeter {
+	greet(): string {
+		return "hello";
+	}
+}
+
+@actor()
+class Porter extends Greeter {}
+
+const STARTS = {
+	"an actor with `restart`": () => spawnActor(Greeter),
+	"a supervised actor": () => supervise({ restart: RESTART, children: { porter: [Porter] } }).children.porter,
+};
+const KINDS = Object.keys(STARTS) as (keyof typeof STARTS)[];
+const taintsOf = (key: string) => (["NoSchedule", "NoExecute"] as const).map((effect) => ({ key, effect }));
+
+it.for(KINDS)("%s comes back when its only node is uncordoned", (kind) =>
+	explore(async ({ cluster }) => {
+		const greeter = STARTS[kind]();
+		await greeter.greet();
+		await cluster.program.changeNode("node-1", { addTaints: taintsOf(CORDON) });
+		await pause(60_000);
+		await cluster.program.changeNode("node-1", { removeTaints: [{ key: CORDON }] });
+		expect(await greeter.greet()).toBe("hello");
+	}, ONE_NODE),
+);
+
+it.for(KINDS)("%s comes back when its only node is drained and replaced", (kind) =>
+	explore(async ({ cluster }) => {
+		const greeter = STARTS[kind]();
+		await greeter.greet();
+		await cluster.program.changeNode("node-1", { addTaints: taintsOf(CORDON) });
+		await pause(10_000);
+		await cluster.runtimeOf("node-1")!.shutdown({ grace: "10s" });
+		await pause(10_000);
+		cluster.restart("node-1");
+		expect(await greeter.greet()).toBe("hello");
+	}, ONE_NODE),
+);
+
+it.for(KINDS)("%s ends if another taint keeps it off its only node", (kind) =>
+	explore(async ({ cluster }) => {
+		const greeter = STARTS[kind]();
+		await greeter.greet();
+		using warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
+		await cluster.program.changeNode("node-1", { addTaints: [...taintsOf("retired"), ...taintsOf(CORDON)] });
+		const { value } = await watchActor(greeter).next();
+		expect(value).toMatchObject({ reason: "crashed", error: { code: "SKEIN_UNSCHEDULABLE" } });
+		expect(warnings).toHaveBeenCalledWith(expect.stringMatching(/cannot restart: .*retired/), expect.anything());
+	}, ONE_NODE),
+);
+
+it("a new actor does not wait for a cordoned node", () =>
+	explore(async ({ cluster }) => {
+		await cluster.program.changeNode("node-1", { addTaints: taintsOf(CORDON) });
+		await pause(1_000);
+		await expect(spawnActor(Greeter).greet()).rejects.toMatchObject({ code: "SKEIN_UNSCHEDULABLE" });
+	}, ONE_NODE));
+
+it("`killActor` fails the calls of a pending actor, and leaves no request for a node", () =>
+	explore(async ({ cluster }) => {
+		const spare = place().withNodeSelector({ role: "spare" }).waitForNodes();
+		const [kept, ...killed] = numbers(200).map(() => spare.spawnActor(Greeter));
+		const calls = killed.map((greeter) => greeter.greet().catch(({ code }: { code: string }) => code));
+		await pause(1_000);
+		for (const greeter of killed) killActor(greeter);
+		expect(new Set(await Promise.all(calls))).toEqual(new Set(["SKEIN_ACTOR_GONE"]));
+		await pause(1_000);
+		expect(cluster.program.metrics().waiting).toBe(1);
+		await cluster.program.changeNode("node-1", { setLabels: { role: "spare" } });
+		expect(await kept!.greet()).toBe("hello");
+	}, ONE_NODE));
