@@ -8,22 +8,16 @@
 import { errorMessage, wait, waitAtMost } from "@skein/kernel";
 import { distributed } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
-import {
-	type AddressedSpawns,
-	callAt,
-	currentCaller,
-	currentService,
-	findCurrentTask,
-	type NodeService,
-} from "@skein/runtime/seam";
-import { learnClass, sumUnsaved, type Unsaved } from "./actor-call.js";
+import { type AddressedSpawns, callAt, currentCaller, currentService, findCurrentTask } from "@skein/runtime/seam";
+import { learnClass, sumUnsaved, UNKNOWN_UNSAVED, type Unsaved } from "./actor-call.js";
 import type { ActorHome } from "./actor-home.js";
 import { chooseNode } from "./choose-node.js";
 import type { Dismissals } from "./dismissals.js";
 import type { ActorRequest } from "./home-actor.js";
 import type { HostedSessions } from "./host-actor.js";
+import type { HasIdentities } from "./identity/identity-calls.js";
 
-interface Host extends NodeService {
+interface Host extends HasIdentities {
 	readonly hosted: HostedSessions;
 	readonly dismissals: Dismissals;
 	readonly ownHome: ActorHome | undefined;
@@ -125,12 +119,14 @@ async function canPlaceElsewhere(
 }
 
 /**
- * `skein drain` calls this when its grace period is over. All spawned actors handle their mailboxes and end, for a limited time. Resolves
- * with what supervisors have dropped meanwhile, and the eviction that follows will drop. Releases before 0.4.0 do not have this function.
+ * `skein drain` calls this when its grace period is over. All spawned actors handle their mailboxes and end, and then the keyed ones save
+ * and end, each for a limited time. Resolves with what supervisors have dropped meanwhile, and the eviction that follows will drop.
+ * Releases before 0.4.0 do not have this function.
  */
 export const stopSpawned = distributed({ id: "$skein/stopSpawned", ...service }, async (): Promise<Unsaved> => {
 	const { node, clock } = findCurrentTask()!;
-	const { hosted, dismissals } = currentService<Host>();
+	const host = currentService<Host>();
+	const { hosted, dismissals } = host;
 	const deadline = clock.now() + STOP_TIMEOUT_MS;
 	for (const [session, { home = node }] of hosted) dismissals.sessions.set(session, { home, ids: undefined });
 	const homes = Array.from(
@@ -142,6 +138,10 @@ export const stopSpawned = distributed({ id: "$skein/stopSpawned", ...service },
 	const ends = Array.from(hosted.keys(), (session) => hosted.dismiss(session));
 	await waitAtMost(clock, STOP_TIMEOUT_MS, Promise.all(ends));
 	while ((await collect()) && clock.now() < deadline) await wait(clock, POLL_MS);
+	const { departures } = host.identities({ node, clock });
+	// It fails if a thread dies. The actors of one that does not respond are counted below.
+	const saving = departures.saveAll(STOP_TIMEOUT_MS).catch(() => UNKNOWN_UNSAVED);
+	const saved = (await waitAtMost(clock, STOP_TIMEOUT_MS + LAST_QUERY.timeout, saving)) || { states: 0 };
 	let left: Unsaved;
 	let reports: number;
 	// The tells of an actor that is killed during the count may be in both numbers, so the count is repeated then.
@@ -150,5 +150,7 @@ export const stopSpawned = distributed({ id: "$skein/stopSpawned", ...service },
 		left = await hosted.countLeft(clock);
 		await collect();
 	} while (dismissals.reports > reports);
-	return sumUnsaved([left, dismissals.take()]);
+	// Actors that stay with changes are in both numbers.
+	const ended = { ...saved, states: Math.max(0, saved.states - left.states) };
+	return sumUnsaved([left, ended, dismissals.take()]);
 });

@@ -152,6 +152,30 @@ it("stays where it is if no other node takes it, and `skein drain` waits only fo
 	});
 });
 
+it("saves its state before `skein drain` evicts it from the only node", async () => {
+	vi.stubEnv("SKEIN_ACTORS_STORE", "memory:");
+	await using node = await startNode("only", "tcp://127.0.0.1:0", "--entry", fixture("carts.ts")).finally(() =>
+		vi.unstubAllEnvs(),
+	);
+	await using runtime = await createRuntime({ pool: { threads: 0 }, discovery: { static: [node.address] } });
+	const cart = runtime.run(() => actorOf(StuckCart, "ann"));
+	await cart.put("pear");
+	await runtime.place().spawnActor(Kiosk).open();
+	const drained = await runCommand(process.execPath, [
+		CLI,
+		"drain",
+		"only",
+		"--seed",
+		node.address,
+		"--grace",
+		"100ms",
+	]);
+	expect(drained).toMatchObject({ code: 0, stdout: expect.stringContaining("only is drained") });
+	await runtime.changeNode("only", { removeTaints: [{ key: "skein/unschedulable" }] });
+	await vi.waitFor(() => expect(runtime.nodes().flatMap(({ taints }) => taints)).toEqual([]), { timeout: 30_000 });
+	expect(await cart.read()).toEqual(["pear"]);
+});
+
 it("stays if its state cannot be saved, and `skein drain` and the stopping node exit with 1 and name the count", async () => {
 	const folder = await mkdtemp(join(tmpdir(), "skein-carts-"));
 	onTestFinished(() => rm(folder, { recursive: true }));

@@ -124,20 +124,18 @@ export class Departures {
 			if ((await this.#locate(entry, { exclude })).status === "ok") taken.add(entry);
 		}
 		const threads = await this.#byThread(ids.filter((id) => taken.has(identityOf(id)!.entry)));
-		const options = {
-			concurrency: Math.ceil(MAX_CONCURRENT_MOVES / threads.size),
-			retryFor: grace ?? DEFAULT_RETRY_MS,
-			leavesBusy: grace !== undefined,
-		};
-		const ended = Promise.all(
-			[...threads].map(([key, here]) => nodes.thread(key).spawnFn(entryOf(here[0]!), ["vacate", here, options])),
-		) as Promise<VacateResult[]>;
+		const ended = this.#end(threads, grace);
 		// If some actors stay, those whose ends are reported later are activated by their next call.
 		const givenUp = ended.then((all) =>
 			all.every(({ isComplete }) => isComplete) ? new Promise(() => undefined) : undefined,
 		);
 		await this.#activateElsewhere([...threads.values()].flat(), givenUp);
 		return sumUnsaved(await ended);
+	}
+
+	/** Ends all actors with their states saved, although no other node may take them. Actors that cannot save in time stay. */
+	async saveAll(grace: number): Promise<Unsaved> {
+		return sumUnsaved(await this.#end(await this.#byThread([...this.#options.activations.keys()]), grace));
 	}
 
 	get remains(): Remains {
@@ -147,6 +145,17 @@ export class Departures {
 			calls: runtime.nodes()[0]!.running - home.sessions.keyedSessions,
 			honorsGrace: true,
 		};
+	}
+
+	#end(threads: ReadonlyMap<number, readonly string[]>, grace: number | undefined): Promise<VacateResult[]> {
+		const options = {
+			concurrency: Math.ceil(MAX_CONCURRENT_MOVES / threads.size),
+			retryFor: grace ?? DEFAULT_RETRY_MS,
+			leavesBusy: grace !== undefined,
+		};
+		const ask = ([key, ids]: [number, readonly string[]]) =>
+			this.#options.nodes.thread(key).spawnFn(entryOf(ids[0]!), ["vacate", ids, options]);
+		return Promise.all([...threads].map(ask)) as Promise<VacateResult[]>;
 	}
 
 	/** Groups those of the actors that live here by the numbers of their threads. */
