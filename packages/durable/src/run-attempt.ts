@@ -15,7 +15,7 @@ import {
 	SkeinError,
 	warnOnce,
 } from "@skein/kernel";
-import type { RegisteredFunction } from "@skein/registry";
+import { isOnlyNamed, type RegisteredFunction } from "@skein/registry";
 import type { JoinHandle, Runtime } from "@skein/runtime";
 import { inTrace, spawnFenced } from "@skein/runtime/seam";
 import { isLeaving, isOnlyCordoned, isStopError } from "./is-stop-error.js";
@@ -132,7 +132,7 @@ export class RunAttempt {
 		try {
 			if ((head.lost ?? 0) >= MAX_LOSSES) return await this.#failed(lostTooOften(), this.#host.name);
 			const entry = functions.find(head);
-			if (typeof entry !== "string") return await this.#start(entry);
+			if (typeof entry !== "string") return await (isOnlyNamed(entry) ? this.#passOn(entry) : this.#start(entry));
 			if (functions.has(head.function)) return await this.putBack({ problem: entry }, NO_NODE_RETRY_DELAY_MS);
 			await this.putBack({ problem: entry, needsNode: true });
 		} finally {
@@ -147,6 +147,13 @@ export class RunAttempt {
 		if (slot === undefined) return;
 		this.#slot = undefined;
 		this.#host.slots.setNeeded(slot, false);
+	}
+
+	/** Starts a run whose function only other nodes have. */
+	async #passOn(named: RegisteredFunction): Promise<void> {
+		const entry = await this.#host.functions.declared.learn(named).catch(errorMessage);
+		if (typeof entry !== "string") return this.#start(entry);
+		return this.putBack({ problem: `the options of ${named.id} are not known: ${entry}` }, NO_NODE_RETRY_DELAY_MS);
 	}
 
 	async #start({ id, fn, options }: RegisteredFunction): Promise<void> {

@@ -8,6 +8,7 @@ import {
 	type RegisteredFunction,
 } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
+import { DeclaredOptions } from "./declared-options.js";
 import type { RunHead } from "./run-records.js";
 
 export type ConfiguredFunctions = Readonly<Record<string, DistributedOptions>>;
@@ -17,10 +18,12 @@ export class RunFunctions {
 	readonly withJournal = new Set<string>();
 	/** The setting `functions`. */
 	readonly configured: ConfiguredFunctions;
+	readonly declared: DeclaredOptions;
 	readonly #runtime: Runtime;
 
 	constructor(runtime: Runtime, configured: ConfiguredFunctions = {}) {
 		this.configured = configured;
+		this.declared = new DeclaredOptions(runtime);
 		this.#runtime = runtime;
 	}
 

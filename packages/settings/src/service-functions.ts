@@ -39,7 +39,7 @@ export const serviceFunctions = {
 		...under(
 			"skein/durable",
 			"store end hold peek progress status cancel change signal signals",
-			"journal function-of has-link open-journal add-entries rest wake is-node-leaving",
+			"journal function-of has-link open-journal add-entries rest wake is-node-leaving options-of",
 			"add-output last-output output",
 			"add-statement find-by-key find-by-receipt list retry",
 		),

@@ -8,7 +8,7 @@ import { durable } from "skein/durable";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import { askNode, whereAmI } from "../fixtures/functions.js";
-import { Bell, report } from "../fixtures/role.js";
+import { audit, Bell, report } from "../fixtures/role.js";
 
 const CORDON = { key: "skein/unschedulable", effect: "NoSchedule" } as const;
 const UNSCHEDULABLE = { code: "SKEIN_UNSCHEDULABLE" };
@@ -58,6 +58,19 @@ it("a run waits for the node that has its function, although another one has cla
 		const run = await durable({ retries: 0 }).spawnFn(report);
 		await vi.waitFor(async () => expect(await run.status()).toMatch(/sleeping|failed/), PATIENTLY);
 		await program.changeNode("owner", { removeTaints: [CORDON] });
+		expect(await run.result()).toBe("owner");
+	});
+});
+
+it("a run keeps the placement options of its function when a node without that function claims it", async () => {
+	const { program } = await startCluster();
+	// A node with a taint claims no runs, and the function tolerates this one.
+	await program.changeNode("owner", { addTaints: [{ key: "audits", effect: "NoSchedule" }] });
+	await program.run(async () => {
+		const run = await durable({ retries: 0 }).spawnFn(audit);
+		await vi.waitFor(async () => expect(await run.status()).not.toMatch(/waiting|running/), PATIENTLY);
+		expect(await run.status()).toBe("sleeping");
+		await program.changeNode("owner", { setLabels: { zone: "eu" } });
 		expect(await run.result()).toBe("owner");
 	});
 });
