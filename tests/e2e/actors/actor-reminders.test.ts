@@ -86,6 +86,24 @@ it("a method that throws an error is called again, and so is one whose node dies
 	warned.mockRestore();
 });
 
+it("a node warns once if reminders have not reached their actor for a minute", async () => {
+	renewed = [];
+	using warned = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await using cluster = createTestCluster({ nodes: 1, seed: 7 });
+	await cluster.program.run(() => actorOf(Subscription, "ann").start("10s", "basic"));
+	cluster.kill("node-1");
+	cluster.restart("node-1");
+	await cluster.advance("5s");
+	await cluster.program.changeNode("node-1", { addTaints: [{ key: "retired", effect: "NoSchedule" }] });
+	await cluster.advance("50s");
+	expect(warned.mock.calls.join()).not.toContain("have not reached");
+	await cluster.advance("5m");
+	expect(warned.mock.calls.join().match(/Subscription have not reached their actors.*?taint retired/g)).toHaveLength(1);
+	await cluster.program.changeNode("node-1", { removeTaints: [{ key: "retired" }] });
+	await cluster.advance("10s");
+	expect(renewed).toEqual(["ann basic"]);
+});
+
 it("a repeating reminder keeps its times across restarts and errors, makes up for missed ones once, and can be cancelled", async () => {
 	renewed = [];
 	const warned = vi.spyOn(process, "emitWarning").mockReturnValue();

@@ -23,6 +23,8 @@ export const RETRY_DELAY_MS = 5_000;
 /** The delay after the first error of a method. It is four times as long after each further one: 6 hours together. */
 const INITIAL_BACKOFF_MS = 1_000;
 const MAX_FAILURES = 8;
+/** Actors are out of reach for a moment in each restart, so a warning comes only after this time. */
+const MISSED_WARNING_MS = 60_000;
 
 /** The errors after which the method may not have started. */
 const NOT_REACHED_CODES =
@@ -46,6 +48,8 @@ export class ReminderDelivery {
 	readonly #runtime: Runtime;
 	/** The classes and methods that were reported as missing. */
 	readonly #missing = new Set<string>();
+	/** By class, the first and the last of the attempts in a row that have not reached an actor. */
+	readonly #misses = new Map<string, { readonly first: number; readonly last: number }>();
 
 	constructor(runtime: Runtime) {
 		this.#runtime = runtime;
@@ -73,7 +77,10 @@ export class ReminderDelivery {
 		} catch (error) {
 			if (isWithdrawn(error)) return undefined;
 			this.counts.failures += 1;
-			if (wasNotReached(error, id) || wasInterrupted(call, error)) return postponed(reminder, RETRY_DELAY_MS, failures);
+			if (wasNotReached(error, id) || wasInterrupted(call, error)) {
+				this.#noteMiss(entry, error);
+				return postponed(reminder, RETRY_DELAY_MS, failures);
+			}
 			const retry =
 				failures < MAX_FAILURES ? postponed(reminder, INITIAL_BACKOFF_MS * 4 ** failures, failures + 1) : undefined;
 			const regular = repeated(reminder);
@@ -112,6 +119,16 @@ export class ReminderDelivery {
 		const message = `reminders of ${entry} are due, but no node has that class; they wait until a node has its module as an entry`;
 		this.#warnOnce(entry, message);
 		throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", message);
+	}
+
+	#noteMiss(entry: string, error: unknown): void {
+		const last = this.#runtime.clock.now();
+		const before = this.#misses.get(entry);
+		const first = before !== undefined && last - before.last < MISSED_WARNING_MS / 2 ? before.first : last;
+		this.#misses.set(entry, { first, last });
+		if (last - first < MISSED_WARNING_MS) return;
+		const what = `reminders of ${entry} have not reached their actors for a minute, and are retried`;
+		this.#warnOnce(entry, `${what}: ${errorMessage(error)}`);
 	}
 
 	#warnOnce(missing: string, message: string): void {
