@@ -1,5 +1,5 @@
 // Tests spawned actors for which there is no node at present.
-import { actor, killActor, place, spawnActor, supervise, watchActor } from "skein";
+import { actor, killActor, place, spawnActor, stopActor, supervise, watchActor } from "skein";
 import { explore } from "skein/testing";
 import { expect, it, vi } from "vitest";
 import { numbers, pause } from "./promises/notes.js";
@@ -59,6 +59,26 @@ it.for(KINDS)("%s ends if another taint keeps it off its only node", (kind) =>
 		expect(value).toMatchObject({ reason: "crashed", error: { code: "SKEIN_UNSCHEDULABLE" } });
 		expect(warnings).toHaveBeenCalledWith(expect.stringMatching(/cannot restart: .*retired/), expect.anything());
 	}, ONE_NODE),
+);
+
+it.for([RESTART, { ...RESTART, limit: 0 }])(
+	"`stopActor` does not wait for a child's node without a limit: %o",
+	(restart) =>
+		explore(async ({ cluster }) => {
+			// With the limit 0 the outer supervisor restarts the inner one.
+			const tree = supervise({ children: { inner: { restart, children: { porter: [Porter] } } } });
+			const { porter } = tree.children.inner;
+			await porter.greet();
+			await cluster.program.changeNode("node-1", { addTaints: taintsOf(CORDON) });
+			await pause(60_000);
+			const call = porter.greet().outcome();
+			const start = performance.now();
+			await stopActor(tree);
+			expect(performance.now() - start).toBeLessThan(6_000);
+			expect(await call).toMatchObject({ error: { code: "SKEIN_ACTOR_GONE" } });
+			await pause(1_000);
+			expect(cluster.program.metrics().waiting).toBe(0);
+		}, ONE_NODE),
 );
 
 it("a new actor does not wait for a cordoned node", () =>

@@ -250,7 +250,7 @@ export class ActorHome implements ProgramActors {
 		onExit?.(end);
 	}
 
-	get sessions(): Pick<HomeInstances, "findSession" | "keyedSessions" | "moves"> {
+	get sessions(): Pick<HomeInstances, "findSession" | "keyedSessions" | "moves" | "placements"> {
 		return this.#instances;
 	}
 

@@ -2,7 +2,7 @@
  * Chooses the nodes for the instances of one home's actors. Actors that start together share the requests to the scheduler.
  *
  * P1  a restart waits for a cordoned node as it waits for a stopping one, so that maintenance ends no actor.
- * P2  an actor that has ended waits for no node.
+ * P2  a request ends when no actor waits for it any longer.
  * P3  if all nodes are stopping, a request fails unless a node has it already.
  */
 import { type Clock, isSkeinError, type Rejection, SkeinError, UNSCHEDULABLE, warnOnce } from "@skein/kernel";
@@ -41,7 +41,7 @@ export class SpawnPlacements {
 	/** The batches of this turn of the event loop, by the options of `place()` and then by class. */
 	readonly #batches = new Map<PlacerOptions, Map<RegisteredFunction, Batch>>();
 	/** For each actor that waits for its node, the function that ends the wait. */
-	readonly #waiting = new Map<HomeActor, (node: undefined) => void>();
+	readonly #waiting = new Map<HomeActor, (error: Error) => void>();
 	/** The same options with `waitForNodes`. Equal options must be one object to share a batch. */
 	readonly #patient = new WeakMap<PlacerOptions, PlacerOptions>();
 
@@ -55,8 +55,8 @@ export class SpawnPlacements {
 		return nodes.length === 1 && nodes[0]!.threads > 0 && nodes[0]!.draining !== true && nodes[0]!.taints.length === 0;
 	}
 
-	/** Resolves with the name of the node, or with undefined after `cancel`. */
-	async choose(actor: HomeActor, entry: RegisteredFunction): Promise<string | undefined> {
+	/** Resolves with the name of the node. */
+	async choose(actor: HomeActor, entry: RegisteredFunction): Promise<string> {
 		const { words } = actor.request;
 		try {
 			return await this.#waitFor(actor, entry, words);
@@ -74,16 +74,16 @@ export class SpawnPlacements {
 		}
 	}
 
-	/** Called when an actor has ended permanently. */
+	/** Makes `choose` reject with SKEIN_ACTOR_GONE, if the actor still waits for its node. */
 	cancel(actor: HomeActor): void {
-		this.#waiting.get(actor)?.(undefined);
+		this.#waiting.get(actor)?.(actorGone(actor.request.id));
 	}
 
-	#waitFor(actor: HomeActor, entry: RegisteredFunction, placement: PlacerOptions): Promise<string | undefined> {
+	#waitFor(actor: HomeActor, entry: RegisteredFunction, placement: PlacerOptions): Promise<string> {
 		return new Promise((resolve, reject) => {
-			if (actor.isOver) return resolve(undefined);
-			this.#waiting.set(actor, resolve);
-			this.#join(actor, entry, placement).then(resolve, reject);
+			this.#waiting.set(actor, reject);
+			if (actor.isOver) this.cancel(actor);
+			else this.#join(actor, entry, placement).then(resolve, reject);
 		});
 	}
 
@@ -131,7 +131,7 @@ export class SpawnPlacements {
 	#findError(actors: readonly HomeActor[]): SkeinError | undefined {
 		const { runtime, home } = this.#home;
 		const { id, entry, words } = actors[0]!.request;
-		if (actors.every(({ isOver }) => isOver)) return actorGone(id);
+		if (!actors.some((actor) => this.#waiting.has(actor))) return actorGone(id);
 		if (words.local === true || words.waitForNodes === true || !isLastNode(runtime)) return undefined;
 		return new SkeinError("SKEIN_NODE_DRAINING", `the actor ${entry} cannot start: ${describeLastNode(home)}`);
 	}

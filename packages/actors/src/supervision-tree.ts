@@ -1,4 +1,5 @@
 /** Builds the supervision tree that a program requests, from actors of their home. */
+import type { Timer } from "@skein/kernel";
 import type { PlacerOptions } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
 import type { ActorHome } from "./actor-home.js";
@@ -68,6 +69,7 @@ class ActorChild implements SupervisedChild {
 	readonly #home: ActorHome;
 	readonly #actor: HomeActor;
 	readonly #shutdown: number;
+	#startTimeout: Timer | undefined;
 
 	constructor(home: ActorHome, actor: HomeActor, { restart, shutdown }: ChildRequest) {
 		this.#home = home;
@@ -93,7 +95,15 @@ class ActorChild implements SupervisedChild {
 			this.#actor.onExit = undefined;
 			this.#actor.failure = error;
 			throw error;
+		} finally {
+			this.#startTimeout?.cancel();
+			this.#startTimeout = undefined;
 		}
+	}
+
+	hurry(): void {
+		const { clock, sessions } = this.#home;
+		this.#startTimeout ??= clock.schedule(this.#shutdown, () => sessions.placements.cancel(this.#actor));
 	}
 
 	stop(move?: PlannedMove, drain = false): Promise<void> {

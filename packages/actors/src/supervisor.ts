@@ -6,6 +6,7 @@
  * S3  exactly `limit` restarts happen within any `within`. A start that fails counts as one, too. At the next failure the supervisor stops
  *     its children and fails itself, which its own supervisor treats as the failure of a child.
  * S4  failures are handled one at a time. A child that was restarted meanwhile has no failure any longer.
+ * S5  a stop waits for a start in progress, but not without a limit for the node of that child.
  */
 import type { Clock } from "@skein/kernel";
 import type { ActorEnd } from "./actor-call.js";
@@ -22,6 +23,8 @@ export interface SupervisedChild {
 	readonly isOver: boolean;
 	/** Rejects if the child cannot start. `onEnd` is called once, if the child ends and was not stopped, with `move` if it has left a draining node. */
 	start(onEnd: (end: ActorEnd, move?: PlannedMove) => void): Promise<void>;
+	/** Called during `start` when a stop waits for it. The start may then fail. */
+	hurry?(): void;
 	/** Resolves when the child has stopped. It may be started again. In a planned move, or with `drain`, it first handles its mailbox. */
 	stop(move?: PlannedMove, drain?: boolean): Promise<void>;
 	/** Called when the child will not be started again. */
@@ -67,6 +70,7 @@ export class Supervisor implements SupervisedChild {
 	readonly #members: Member[];
 	#budget: RestartBudget;
 	#isUp = false;
+	#starting: SupervisedChild | undefined;
 	#restarts = 0;
 	#onEnd: (end: ActorEnd) => void = () => undefined;
 	/** The start, all failures and the stops, which are handled one after the other. */
@@ -93,8 +97,13 @@ export class Supervisor implements SupervisedChild {
 		throw failure.error;
 	}
 
+	hurry(): void {
+		this.#starting?.hurry?.();
+	}
+
 	stop(move?: PlannedMove, drain = false): Promise<void> {
 		this.#isUp = false;
+		this.hurry();
 		this.#work = this.#work.then(() => this.#stopAll(this.#members, move, drain));
 		return this.#work;
 	}
@@ -174,10 +183,13 @@ export class Supervisor implements SupervisedChild {
 			if (!this.#isUp) return undefined;
 			try {
 				member.isUp = true;
+				this.#starting = member.child;
 				await member.child.start((end, move) => this.#ended(member, end, move));
 			} catch (error) {
 				member.isUp = false;
 				if (!member.child.isOver) return { member, error };
+			} finally {
+				this.#starting = undefined;
 			}
 		}
 		return undefined;
