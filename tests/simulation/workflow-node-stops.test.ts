@@ -10,8 +10,8 @@ import {
 	spawnFn,
 	stopActor,
 } from "skein";
-import { durable, durableRun, step } from "skein/durable";
-import { explore } from "skein/testing";
+import { type DurableRun, durable, durableRun, step } from "skein/durable";
+import { explore, type TestCluster } from "skein/testing";
 import { expect, it } from "vitest";
 import { numbers, pause } from "./promises/notes.js";
 
@@ -124,6 +124,13 @@ it.for(Object.keys(ORDERS) as (keyof typeof ORDERS)[])("the stop of the last nod
 	),
 );
 
+async function waitOutCordon({ program }: TestCluster, run: DurableRun<unknown>): Promise<void> {
+	await program.changeNode("node-1", { addTaints: [{ key: CORDON, effect: "NoSchedule" }] });
+	await pause(30_000);
+	expect(await run.status()).toBe("waiting");
+	await program.changeNode("node-1", { removeTaints: [{ key: CORDON }] });
+}
+
 it.for(["a step that calls a keyed actor", "a function without steps"] as const)(
 	"a cordon of the only node does not fail %s",
 	(kind) =>
@@ -131,10 +138,7 @@ it.for(["a step that calls a keyed actor", "a function without steps"] as const)
 			async ({ cluster }) => {
 				const run = await durable().spawnFn(order, kind);
 				await pause(500);
-				await cluster.program.changeNode("node-1", { addTaints: [{ key: CORDON, effect: "NoSchedule" }] });
-				await pause(30_000);
-				expect(await run.status()).toBe("waiting");
-				await cluster.program.changeNode("node-1", { removeTaints: [{ key: CORDON }] });
+				await waitOutCordon(cluster, run);
 				expect(await run.result()).toBe(5);
 			},
 			{ nodes: 1, runs: 1, faults: false },
@@ -148,10 +152,7 @@ it("any number of cordons does not fail a run that tolerates none", () =>
 			for (const _ of numbers(12)) {
 				while ((await run.status()) !== "running") await pause(100);
 				await pause(200);
-				await cluster.program.changeNode("node-1", { addTaints: [{ key: CORDON, effect: "NoSchedule" }] });
-				await pause(30_000);
-				expect(await run.status()).toBe("waiting");
-				await cluster.program.changeNode("node-1", { removeTaints: [{ key: CORDON }] });
+				await waitOutCordon(cluster, run);
 			}
 			expect(await run.result()).toBe(5);
 		},

@@ -7,14 +7,14 @@
  * H3  an actor that is stopped or killed from outside has ended permanently.
  * H4  a program keeps running as long as an actor of `spawnActor` has something to do, or others can reach it. Then all actors stop gracefully.
  */
-import { BoundedMap, type Clock, isExitOnly, isSkeinError, type Timer } from "@skein/kernel";
+import { BoundedMap, type Clock, isSkeinError, type Timer } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import type { ActorEnd } from "./actor-call.js";
 import { actorGone, internString } from "./actor-call.js";
 import { type ActorAddress, type ActorRequest, HomeActor, type StartHints } from "./home-actor.js";
 import { HomeInstances } from "./home-instances.js";
 import type { PlannedMove } from "./planned-moves.js";
-import { type ProgramActors, ProgramEnd } from "./program-end.js";
+import { type ProgramActors, ProgramEnd, waitsForSignal } from "./program-end.js";
 import { RestartBudget } from "./restart-budget.js";
 import type { SupervisorView } from "./supervisor.js";
 
@@ -24,10 +24,6 @@ const NODE_LOSS_TIMEOUT_MS = 5_000;
 const STOP_BATCH_MS = 250;
 /** How many ends the home retains for watchers that come late. */
 const MAX_RETAINED_ENDS = 1_000;
-
-const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-/** The listeners that `skein run --profile` and progress bars add are not the program's. */
-const isHandled = (signal: NodeJS.Signals): boolean => !process.listeners(signal).every(isExitOnly);
 
 /** Actors without rules or arguments of their own share these values. */
 const NO_PLACEMENT = {};
@@ -261,7 +257,7 @@ export class ActorHome implements ProgramActors {
 	async isNeeded(): Promise<boolean> {
 		if (this.#spawnedCount === 0) return false;
 		// Other nodes may call them. Or the program waits for a signal, which does not keep it running by itself.
-		if (this.runtime.address !== "" || SIGNALS.some(isHandled)) return true;
+		if (this.runtime.address !== "" || waitsForSignal()) return true;
 		const isInTransition = [...this.#actors.values()].some(({ isSpawned, phase }) => isSpawned && phase !== "running");
 		return isInTransition || !(await this.#instances.isIdle());
 	}

@@ -8,7 +8,7 @@
  * E4  `process.exit()` leaves time only for a warning.
  */
 
-import { exploreWatch, KeepAlive, realClock, wait } from "@skein/kernel";
+import { exploreWatch, isExitOnly, KeepAlive, realClock, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { warnOfTellsAtExit } from "@skein/runtime/seam";
 import { describeUnknown, sumUnsaved, UNKNOWN_UNSAVED, type Unsaved } from "./actor-call.js";
@@ -37,6 +37,10 @@ const COUNT_TIMEOUT_MS = 2_000;
 /** The bounds of the backoff between two polls. */
 const MIN_POLL_MS = 10;
 const MAX_POLL_MS = 1_000;
+
+const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+/** The listeners that `skein run --profile` and progress bars add are not the program's. */
+export const waitsForSignal = (): boolean => SIGNALS.some((signal) => !process.listeners(signal).every(isExitOnly));
 
 /** This process has one of these for each of its runtimes. */
 const programEnds = new Set<ProgramEnd>();

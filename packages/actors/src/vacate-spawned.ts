@@ -8,19 +8,29 @@
 import { errorMessage, wait, waitAtMost } from "@skein/kernel";
 import { distributed } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
-import { type AddressedSpawns, callAt, currentCaller, currentService, findCurrentTask } from "@skein/runtime/seam";
+import {
+	type AddressedSpawns,
+	callAt,
+	currentCaller,
+	currentService,
+	findCurrentTask,
+	type NodeService,
+	type RunningTask,
+} from "@skein/runtime/seam";
 import { learnClass, sumUnsaved, UNKNOWN_UNSAVED, type Unsaved } from "./actor-call.js";
 import type { ActorHome } from "./actor-home.js";
 import { chooseNode } from "./choose-node.js";
 import type { Dismissals } from "./dismissals.js";
 import type { ActorRequest } from "./home-actor.js";
 import type { HostedSessions } from "./host-actor.js";
-import type { HasIdentities } from "./identity/identity-calls.js";
 
-interface Host extends HasIdentities {
+interface Host extends NodeService {
 	readonly hosted: HostedSessions;
 	readonly dismissals: Dismissals;
 	readonly ownHome: ActorHome | undefined;
+	identities(task: Pick<RunningTask, "node" | "clock">): {
+		readonly departures: { saveAll(grace: number): Promise<Unsaved> };
+	};
 }
 
 export interface Movable {

@@ -4,7 +4,6 @@
  * T1  a run gives up its slot when its function has returned, so the claim of the next run goes with the storing of its end.
  * T2  a run that could not start uses up no attempt, and one that a stopping node has ended does not count as lost.
  */
-import { inspect } from "node:util";
 import {
 	errorMessage,
 	isSkeinError,
@@ -18,9 +17,10 @@ import {
 import { isOnlyNamed, type RegisteredFunction } from "@skein/registry";
 import type { JoinHandle, Runtime } from "@skein/runtime";
 import { inTrace, spawnFenced } from "@skein/runtime/seam";
+import { describeThrown, isUnknownSection, wasEvicted } from "./attempt-errors.js";
 import { isLeaving, isOnlyCordoned, isStopError } from "./is-stop-error.js";
 import { changedIfUnreadable } from "./journal/changed-code.js";
-import { hasErrors, isCancelOf, type Parked, writeFacts } from "./journal/run-facts.js";
+import { isCancelOf, type Parked, writeFacts } from "./journal/run-facts.js";
 import { nameFinalError, nameSkippedStep } from "./journal/stored-journal.js";
 import type { RunFunctions } from "./run-functions.js";
 import type { RunHead } from "./run-records.js";
@@ -301,20 +301,5 @@ function restarted(before: RunHead, entry: RegisteredFunction | string): RunHead
 	return { ...head, ...promised, attempts: 0, restarts: (head.restarts ?? 0) + 1 };
 }
 
-const isUnknownSection = (error: unknown): boolean =>
-	isSkeinError(error, "SKEIN_LINK_FRAME") && error.message.includes("is mandatory");
-
-/** A node that stops or frees capacity has ended the attempt. */
-const wasEvicted = (failure: unknown): boolean =>
-	isSkeinError(failure, "SKEIN_TASK_LOST") && isSkeinError(failure.cause, "SKEIN_TASK_EVICTED");
-
 const lostTooOften = (): SkeinError =>
 	new SkeinError("SKEIN_TASK_LOST", `the run crashed its thread or node ${MAX_LOSSES} times`);
-
-/** An error with `write` and `read` is only its class name and its data in the main thread of a node. */
-const describeThrown = (thrown: unknown): string =>
-	typeof thrown === "object" && !(thrown instanceof Error)
-		? inspect(thrown, { breakLength: Number.POSITIVE_INFINITY })
-		: hasErrors(thrown) && thrown.message === ""
-			? thrown.errors.map(errorMessage).join("; ")
-			: errorMessage(thrown);

@@ -89,8 +89,6 @@ export interface IdentityHandlers {
 	readonly departures: {
 		/** Moves those of the actors to other nodes that one of them takes. */
 		vacate(ids: readonly string[], grace?: number): Promise<Unsaved>;
-		/** Ends all actors with their states saved, within that many milliseconds. */
-		saveAll(grace: number): Promise<Unsaved>;
 		/** Moves the actor to a node with a later release of its class, if it is on an outdated one. */
 		upgrade(lookup: ActorLookup): Promise<void>;
 		readonly remains: Remains;
@@ -99,7 +97,7 @@ export interface IdentityHandlers {
 	handOver(owner: string, members: readonly string[]): Promise<Entry[]>;
 }
 
-export interface HasIdentities extends NodeService {
+interface HasIdentities extends NodeService {
 	identities(task: Pick<RunningTask, "node" | "clock">): IdentityHandlers;
 }
 
