@@ -140,7 +140,6 @@ export class SpawnPlacements {
 /** Whether some node would take the actor without its cordon. */
 function isDueToCordon({ details }: SkeinError): boolean {
 	const { reasons = {} } = details as { reasons?: Readonly<Record<string, readonly Rejection[]>> };
-	const isTemporary = ({ rule, message, mayChange }: Rejection): boolean =>
-		mayChange || (rule === "taints" && message.includes(UNSCHEDULABLE));
+	const isTemporary = ({ mayChange, taint }: Rejection): boolean => mayChange || taint?.key === UNSCHEDULABLE;
 	return Object.values(reasons).some((ofNode) => ofNode.every(isTemporary));
 }

@@ -58,8 +58,18 @@ describe("a node is refused", () => {
 				],
 			},
 			[
-				{ rule: "taints", message: "taint a=1:NoSchedule is not tolerated", mayChange: false },
-				{ rule: "taints", message: "taint c:NoExecute is not tolerated", mayChange: false },
+				{
+					rule: "taints",
+					message: "taint a=1:NoSchedule is not tolerated",
+					mayChange: false,
+					taint: { key: "a", value: "1", effect: "NoSchedule" },
+				},
+				{
+					rule: "taints",
+					message: "taint c:NoExecute is not tolerated",
+					mayChange: false,
+					taint: { key: "c", effect: "NoExecute" },
+				},
 			],
 		],
 		[

@@ -6,6 +6,7 @@ import type {
 	NodeSelection,
 	ResourceRequest,
 	Strategy,
+	Taint,
 	Toleration,
 	TopologySpread,
 } from "../option/placement.js";
@@ -63,6 +64,8 @@ export interface Rejection {
 	readonly message: string;
 	/** False if the node could never take the call unless its description changes. */
 	readonly mayChange: boolean;
+	/** With the rule `"taints"`, the taint that is not tolerated. */
+	readonly taint?: Taint;
 }
 
 export interface Explanation {

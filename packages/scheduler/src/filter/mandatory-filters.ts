@@ -66,6 +66,7 @@ function checkTaints({ request, toleration }: PreparedRequest): NodeCheck {
 					mayChange: false,
 					phrase: `have taint ${text}`,
 					remedy: `tolerate ${text}`,
+					taint,
 				};
 			}),
 	};

@@ -4,7 +4,7 @@
  * A filter judges each node by itself, so adding a node never changes the results for other nodes. It must always give
  * the same result for the same node, because results may be cached.
  */
-import type { NodeView, PlacementRequest, Strategy } from "@skein/kernel";
+import type { NodeView, PlacementRequest, Strategy, Taint } from "@skein/kernel";
 import type { GpuNeed } from "../gpus.js";
 import type { Need } from "../resources.js";
 import type { TolerationOptions } from "../taints/tolerations.js";
@@ -24,6 +24,8 @@ export interface Refusal {
 	readonly remedy?: string;
 	/** Used in place of `phrase` for amounts that differ from node to node. */
 	readonly shortage?: Shortage;
+	/** The taint that is not tolerated, if that is the reason. */
+	readonly taint?: Taint;
 }
 
 export interface Shortage {

@@ -143,5 +143,5 @@ function inspectNode({ rules }: Plan, node: NodeView, tally: TopologyTally | und
 
 /** Leaves out what only the summary needs. */
 function toRejections(reasons: readonly Reason[]): Rejection[] {
-	return reasons.map(({ rule, message, mayChange }) => ({ rule, message, mayChange }));
+	return reasons.map(({ rule, message, mayChange, taint }) => ({ rule, message, mayChange, ...(taint && { taint }) }));
 }
