@@ -245,7 +245,7 @@ export class Departures {
 		if (key === undefined || nodes.isLeaving(nodes.self) || nodes.isLeaving(to)) return false;
 		const { id: entry, module } = learnClass(identityOf(id)!.entry);
 		const node = nodes.nameOf(to)!;
-		if ((await this.#locateAt(entry, node)).status !== "ok") return false;
+		if ((await this.#locateAt(entry, [node]))[0]!.status !== "ok") return false;
 		const hasMoved = await this.#move({ id, module, from: { host: nodes.self, key }, to });
 		return hasMoved && this.#reportMove(id, node);
 	}
@@ -260,16 +260,17 @@ export class Departures {
 		const { nodes, activations } = this.#options;
 		let unfit = members;
 		for (const entry of new Set(Array.from(activations.keys(), (id) => identityOf(id)!.entry))) {
-			const outcomes = await Promise.all(unfit.map((member) => this.#locateAt(entry, nodes.nameOf(member) ?? member)));
+			const names = unfit.map((member) => nodes.nameOf(member) ?? member);
+			const outcomes = await this.#locateAt(entry, names);
 			unfit = unfit.filter((_, at) => isUnschedulable(outcomes[at]!));
 		}
 		return unfit;
 	}
 
-	/** Asks whether the scheduler would move an actor of the class to that node. It moves none to an outdated one. */
-	async #locateAt(entry: string, node: string): Promise<Outcome<unknown>> {
+	/** Asks whether the scheduler would move an actor of the class to each of the nodes. It moves none to an outdated one. */
+	async #locateAt(entry: string, names: readonly string[]): Promise<Outcome<unknown>[]> {
 		const exclude = await this.#options.releases.outdated(entry, learnClass(entry).module);
-		return this.#locate(entry, { node, exclude });
+		return Promise.all(names.map((node) => this.#locate(entry, { node, exclude })));
 	}
 
 	#locate(entry: string, where: PlacerOptions): Promise<Outcome<unknown>> {
