@@ -18,6 +18,9 @@ class Greeter {
 @actor()
 class Porter extends Greeter {}
 
+@actor({ restart: RESTART, timeout: "2s" })
+class Clerk extends Greeter {}
+
 const STARTS = {
 	"an actor with `restart`": () => spawnActor(Greeter),
 	"a supervised actor": () => supervise({ restart: RESTART, children: { porter: [Porter] } }).children.porter,
@@ -79,6 +82,23 @@ it.for([RESTART, { ...RESTART, limit: 0 }])(
 			await pause(1_000);
 			expect(cluster.program.metrics().waiting).toBe(0);
 		}, ONE_NODE),
+);
+
+it.for([
+	["`restart`", () => spawnActor(Clerk)],
+	["a supervisor", () => supervise({ restart: RESTART, children: { clerk: [Clerk] } }).children.clerk],
+] as const)("the `timeout` of a class with %s limits the calls, but not the wait of the restart", ([, start]) =>
+	explore(async ({ cluster }) => {
+		const clerk = start();
+		await clerk.greet();
+		await cluster.program.changeNode("node-1", { addTaints: taintsOf(CORDON) });
+		await pause(60_000);
+		const before = performance.now();
+		await expect(clerk.greet()).rejects.toMatchObject({ code: "SKEIN_TASK_DEADLINE" });
+		expect(performance.now() - before).toBeLessThan(3_000);
+		await cluster.program.changeNode("node-1", { removeTaints: [{ key: CORDON }] });
+		expect(await clerk.greet()).toBe("hello");
+	}, ONE_NODE),
 );
 
 it("a new actor does not wait for a cordoned node", () =>
