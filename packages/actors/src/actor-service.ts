@@ -35,7 +35,7 @@ export { describeUnsaved, type Unsaved } from "./actor-call.js";
 export { countRemains, type Remains, vacateNode } from "./identity/identity-calls.js";
 export { type ActorList, type ActorView, listActors } from "./list-actors.js";
 export { forgetMemoryStore, openDatabaseStore } from "./state/open-store.js";
-export { stopSpawned } from "./vacate-spawned.js";
+export { stopForEviction } from "./stop-for-eviction.js";
 
 export class ActorService implements NodeService {
 	readonly name = "actors";

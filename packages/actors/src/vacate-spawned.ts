@@ -15,9 +15,8 @@ import {
 	currentService,
 	findCurrentTask,
 	type NodeService,
-	type RunningTask,
 } from "@skein/runtime/seam";
-import { learnClass, sumUnsaved, UNKNOWN_UNSAVED, type Unsaved } from "./actor-call.js";
+import { learnClass, type Unsaved } from "./actor-call.js";
 import type { ActorHome } from "./actor-home.js";
 import { chooseNode } from "./choose-node.js";
 import type { Dismissals } from "./dismissals.js";
@@ -28,9 +27,6 @@ interface Host extends NodeService {
 	readonly hosted: HostedSessions;
 	readonly dismissals: Dismissals;
 	readonly ownHome: ActorHome | undefined;
-	identities(task: Pick<RunningTask, "node" | "clock">): {
-		readonly departures: { saveAll(grace: number): Promise<Unsaved> };
-	};
 }
 
 export interface Movable {
@@ -57,9 +53,6 @@ const START_TIMEOUT_MS = 30_000;
 /** The same for the siblings of the actors that have moved. */
 const SIBLINGS_TIMEOUT_MS = 60_000;
 const POLL_MS = 100;
-/** How long the actors that are left after the grace period have for their mailboxes and disposers. */
-const STOP_TIMEOUT_MS = 5_000;
-const LAST_QUERY = { background: true, timeout: 2_000 } as const;
 
 /** Resolves when the actors that can move have ended here, or the grace period is over. */
 export async function moveSpawned(grace: number | undefined): Promise<MoveReport> {
@@ -127,40 +120,3 @@ async function canPlaceElsewhere(
 	const located = await chooseNode(runtime, learnClass(entry, module), where).outcome();
 	return located.status === "ok" && located.value !== node;
 }
-
-/**
- * `skein drain` calls this when its grace period is over. All spawned actors handle their mailboxes and end, and then the keyed ones save
- * and end, each for a limited time. Resolves with what supervisors have dropped meanwhile, and the eviction that follows will drop.
- * Releases before 0.4.0 do not have this function.
- */
-export const stopSpawned = distributed({ id: "$skein/stopSpawned", ...service }, async (): Promise<Unsaved> => {
-	const { node, clock } = findCurrentTask()!;
-	const host = currentService<Host>();
-	const { hosted, dismissals } = host;
-	const deadline = clock.now() + STOP_TIMEOUT_MS;
-	for (const [session, { home = node }] of hosted) dismissals.sessions.set(session, { home, ids: undefined });
-	const homes = Array.from(
-		dismissals.sessions,
-		([name, { home }]) => [name, callAt({ node: home }, LAST_QUERY)] as const,
-	);
-	const collect = async (): Promise<boolean> =>
-		(await Promise.all(homes.map(([session, home]) => dismissals.collect(session, home)))).includes(true);
-	const ends = Array.from(hosted.keys(), (session) => hosted.dismiss(session));
-	await waitAtMost(clock, STOP_TIMEOUT_MS, Promise.all(ends));
-	while ((await collect()) && clock.now() < deadline) await wait(clock, POLL_MS);
-	const { departures } = host.identities({ node, clock });
-	// It fails if a thread dies. The actors of one that does not respond are counted below.
-	const saving = departures.saveAll(STOP_TIMEOUT_MS).catch(() => UNKNOWN_UNSAVED);
-	const saved = (await waitAtMost(clock, STOP_TIMEOUT_MS + LAST_QUERY.timeout, saving)) || { states: 0 };
-	let left: Unsaved;
-	let reports: number;
-	// The tells of an actor that is killed during the count may be in both numbers, so the count is repeated then.
-	do {
-		reports = dismissals.reports;
-		left = await hosted.countLeft(clock);
-		await collect();
-	} while (dismissals.reports > reports);
-	// Actors that stay with changes are in both numbers.
-	const ended = { ...saved, states: Math.max(0, saved.states - left.states) };
-	return sumUnsaved([left, ended, dismissals.take()]);
-});

@@ -1,5 +1,5 @@
 // Tests how spawned actors leave a node that is drained, in simulated time.
-import { stopSpawned, vacateNode } from "@skein/actors/service";
+import { stopForEviction, vacateNode } from "@skein/actors/service";
 import { UNSCHEDULABLE } from "@skein/kernel";
 import { callAt } from "@skein/runtime/seam";
 import { beforeEach, describe, expect, it, vi } from "vitest";
@@ -171,7 +171,7 @@ describe("the spawned actors of a node that `skein drain` empties", () => {
 		await cluster.program.run(async () => {
 			await startBacklog(cluster, "node-1");
 			expect(await callAt({ node: "node-1" }).spawnFn(vacateNode, 500)).toEqual({ states: 0 });
-			expect(await callAt({ node: "node-1" }).spawnFn(stopSpawned)).toEqual({ states: 0, tells: 3 });
+			expect(await callAt({ node: "node-1" }).spawnFn(stopForEviction)).toEqual({ states: 0, tells: 3 });
 		});
 	});
 
@@ -256,7 +256,7 @@ describe("the spawned actors of a node that `skein drain` empties", () => {
 			// This mailbox takes too long.
 			for (const at of range(4)) tell(writers[1]!).put(at, 20_000);
 			await cluster.advance(50);
-			expect(await callAt({ node: "node-1" }).spawnFn(stopSpawned)).toEqual({ states: 0, tells: 3 });
+			expect(await callAt({ node: "node-1" }).spawnFn(stopForEviction)).toEqual({ states: 0, tells: 3 });
 			expect(written).toEqual(range(20));
 		});
 	});

@@ -89,6 +89,8 @@ export interface IdentityHandlers {
 	readonly departures: {
 		/** Moves those of the actors to other nodes that one of them takes. */
 		vacate(ids: readonly string[], grace?: number): Promise<Unsaved>;
+		/** Ends all actors with their states saved. */
+		saveAll(grace: number): Promise<Unsaved>;
 		/** Moves the actor to a node with a later release of its class, if it is on an outdated one. */
 		upgrade(lookup: ActorLookup): Promise<void>;
 		readonly remains: Remains;
@@ -97,7 +99,7 @@ export interface IdentityHandlers {
 	handOver(owner: string, members: readonly string[]): Promise<Entry[]>;
 }
 
-interface HasIdentities extends NodeService {
+export interface HasIdentities extends NodeService {
 	identities(task: Pick<RunningTask, "node" | "clock">): IdentityHandlers;
 }
 

@@ -5,7 +5,7 @@ import {
 	describeUnsaved,
 	listActors,
 	type Remains,
-	stopSpawned,
+	stopForEviction,
 	type Unsaved,
 	vacateNode,
 } from "@skein/actors/service";
@@ -148,7 +148,7 @@ class DrainedNode {
 		const name = this.#name;
 		let loss: string | undefined;
 		if (this.#canMoveSpawned) {
-			const left = await this.#calls(SLOW_REQUEST_TIMEOUT_MS).spawnFn(stopSpawned).outcome();
+			const left = await this.#calls(SLOW_REQUEST_TIMEOUT_MS).spawnFn(stopForEviction).outcome();
 			// The node may have stopped meanwhile.
 			if (this.#view() === undefined) return undefined;
 			if (left.status === "ok") loss = describeLoss(left.value);
