@@ -143,6 +143,12 @@ describe("a refused call gets the smallest change that would give it a node", ()
 			[node("n")],
 			"drop disk=ssd from nodeSelector and ask for no gpu: 1 node would fit",
 		],
+		[
+			"a change for a node that is not excluded",
+			{ exclude: ["a"], resources: { gpu: 1 } },
+			[node("a", { capacity: { gpu: 1 } }), node("b")],
+			"ask for no gpu: 1 node would fit",
+		],
 	])("%s", (_, request, nodes, remedy) => {
 		expect(scheduler.place(request, view(...nodes)).explain().remedy).toBe(remedy);
 	});

@@ -45,7 +45,6 @@ const notExcluded: NodeFilter = {
 					message: "is excluded by the request",
 					mayChange: false,
 					phrase: "are excluded by the request",
-					remedy: "do not exclude nodes",
 				},
 			],
 		};

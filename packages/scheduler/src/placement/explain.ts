@@ -42,12 +42,13 @@ interface Change {
  * Finds the smallest change that would let a node take the call, in words: `tolerate dedicated=ml:NoSchedule: 3 nodes
  * would fit`.
  * Prefers the change with the fewest steps, then the one that helps the most nodes, then the one that reduces the
- * request least. The result is undefined if no node was refused.
+ * request least. The result is undefined if no change would help.
  */
 function findRemedy(nodes: readonly (readonly Reason[])[]): string | undefined {
 	const changes = new Map<string, Change>();
 	for (const reasons of nodes) {
-		if (reasons.length === 0) continue;
+		// Skein itself excludes nodes, as after a loss, so users cannot change that.
+		if (reasons.length === 0 || reasons.some(({ rule }) => rule === "exclude")) continue;
 		const text = [...new Set(reasons.map(stepFor))].join(" and ");
 		const less = reasons.reduce((sum, { shortage }) => sum + (shortage ? 1 - shortage.have / shortage.need : 0), 0);
 		const change = changes.get(text) ?? { text, steps: reasons.length, less, nodes: 0 };
