@@ -57,7 +57,7 @@ const RETIRED_IN_SOURCE = [
  */
 const FIXED_NAMES = [
 	// The public method `IdleTimer.heard`, a word in the specification of rings, and the lanes of SIMD.
-	[/\/(?:file-source|source-conformance)\.ts$|\/files\/src\/|\/channels\/src\/ring\//, /\bheard\b/gi],
+	[/\/(?:file-source|source-conformance|descriptor-slots)\.ts$|\/files\/src\/|\/channels\/src\/ring\//, /\bheard\b/gi],
 	[/\/arithmetic\//, /lanes?\b/gi],
 	// A function id, a NATS subject, a field of PART frames, and a table.
 	[/./, /\bhear-topic\b/g],

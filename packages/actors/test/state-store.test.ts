@@ -1,8 +1,10 @@
 // All stores have to pass these tests.
+import { execFile } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { link, mkdir, mkdtemp, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { Bucket } from "@nats-io/kv/internal";
 import { retryWhileOpen, type StateStore, syncDirectory } from "@skein/kernel";
 import { createVirtualClock, startNatsServer, stateStoreConformance } from "@skein/testkit";
@@ -75,6 +77,21 @@ it("F8: a file store warns if it is closed while its disk does not respond", asy
 	clock.advance(20_000);
 	await closed;
 	expect(warn.mock.calls.join()).toMatch(/stuck.* has not finished its writes within 20 s/);
+});
+
+it("F9: a file store saves, loads and deletes more states at once than its process may open files", async () => {
+	const program = `
+		const { openFileStore } = await import(process.argv[1]);
+		const store = openFileStore(process.argv[2]);
+		const all = (each) => Promise.all(Array.from({ length: 400 }, (_, at) => each(String(at), at)));
+		const revisions = await all((name) => store.save(name, Buffer.from(name), 0));
+		const loaded = await all(async (name) => String((await store.load(name)).bytes) === name);
+		const deleted = await all((name, at) => store.delete(name, revisions[at]));
+		console.log([...loaded, ...deleted].filter(Boolean).length);`;
+	const module = new URL("../dist/state/file-store.js", import.meta.url).href;
+	const node = [process.execPath, "--input-type=module", "-e", program, module, `${folder}/many`];
+	const { stdout } = await promisify(execFile)("sh", ["-c", 'ulimit -n 200 && exec "$@"', "sh", ...node]);
+	expect(stdout).toBe("800\n");
 });
 
 it("a write that fails leaves no temporary file behind", async () => {

@@ -81,6 +81,7 @@ export {
 	MAX_NAME,
 } from "./contract/wire-text.js";
 export { decoderOf, decodeText, guessingDecoder, isUtf8, textEncodingOf, UTF8_SEQUENCE } from "./decode-text.js";
+export { DescriptorSlots } from "./descriptor-slots.js";
 export { type ErrorCode, errorCodes } from "./error-codes.js";
 export { FailingRunners } from "./failing-runners.js";
 export { findExecutable } from "./find-executable.js";
@@ -202,6 +203,7 @@ export { findGlobalFlag, globalSlot, setGlobalFlag } from "./global-slots.js";
 export { groupBy } from "./group-by.js";
 export { hashText, mixHash } from "./hash-text.js";
 export { InFlight } from "./in-flight.js";
+export { isDueToCordon } from "./is-due-to-cordon.js";
 export { lazyImport, lazyImports } from "./lazy-import.js";
 export { LinkedQueue, type QueueNode } from "./linked-queue.js";
 export {

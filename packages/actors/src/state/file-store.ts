@@ -13,6 +13,7 @@
  *     although the state is deleted.
  * F7  a delete that is killed after its commit leaves the state in its claim. The next load, save or delete of the name removes it.
  * F8  `close` waits for the writes in flight, and later ones are refused. So the directory can be removed or copied afterwards.
+ * F9  the number of open files is bounded, however many actors load or save at once. A load that finds no state waits for no other.
  */
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -21,6 +22,7 @@ import { basename, dirname, join } from "node:path";
 import {
 	backoff,
 	type Clock,
+	DescriptorSlots,
 	keepAliveUntil,
 	realClock,
 	realRandom,
@@ -56,18 +58,21 @@ const DELETED_STATE_FILE = "deleted";
 /** The delays add up to about 4 s. */
 const MAX_ATTEMPTS = 20;
 const MAX_DELAY_MS = 500;
+/** For loads, and as many for writes. Node's thread pool runs only four operations at a time. */
+const MAX_CONCURRENT = 32;
 
 export function openFileStore(root: string, clock: Clock = realClock): StateStore {
 	const writes = new Set<Promise<unknown>>();
+	const [readers, writers] = [new DescriptorSlots(MAX_CONCURRENT), new DescriptorSlots(MAX_CONCURRENT)];
 	let isClosed = false;
 	const write = <T>(start: () => Promise<T>): Promise<T> => {
 		if (isClosed) return Promise.reject(new SkeinError("SKEIN_RUNTIME_CLOSED", `the actor store in ${root} is closed`));
-		const written = start().finally(() => writes.delete(written));
+		const written = writers.use(start).finally(() => writes.delete(written));
 		writes.add(written);
 		return written;
 	};
 	return {
-		load: (name) => load(join(root, name)),
+		load: (name) => load(join(root, name), readers),
 		save: (name, bytes, revision) => write(() => save(join(root, name), bytes, revision)),
 		delete: (name, revision) => write(() => deleteState(join(root, name), revision)),
 		async *names() {
@@ -86,12 +91,13 @@ export function openFileStore(root: string, clock: Clock = realClock): StateStor
 	};
 }
 
-async function load(directory: string): Promise<StoredState | undefined> {
+async function load(directory: string, readers: DescriptorSlots): Promise<StoredState | undefined> {
 	for (;;) {
 		const revision = await currentRevision(directory);
 		if (revision === 0) return undefined;
 		try {
-			return { bytes: await retryWhileOpen(() => readFile(join(directory, String(revision)))), revision };
+			const read = () => retryWhileOpen(() => readFile(join(directory, String(revision))));
+			return { bytes: await readers.use(read), revision };
 		} catch (error) {
 			// A newer file has replaced it.
 			if (!isCode(error, "ENOENT")) throw error;
