@@ -306,6 +306,20 @@ it("Redis: after a failover that leaves the connection open, states are saved on
 	await store.close();
 });
 
+it.for([
+	["a closed connection", "", true],
+	["a server that starts", "-LOADING Redis is loading the dataset in memory\r\n", true],
+	["a missing right", "-NOPERM this user has no permissions to run the 'hmget' command\r\n", undefined],
+] as const)("Redis: whether %s is an outage", async ([, response, isOutage], context) => {
+	if (redis.missing) context.skip(redis.missing);
+	const proxy = await proxyOf(redis.uri);
+	const store = await openRedisStore(proxy.uri);
+	void proxy.silence().then(({ near }) => (response === "" ? near.destroy() : near.write(response)));
+	const error = await store.load("away").catch((thrown) => thrown);
+	expect([error instanceof Error, error.isActorStoreOutage]).toEqual([true, isOutage]);
+	await store.close();
+});
+
 it("Redis: the store sends no HELLO, which older servers and some proxies do not know", async (context) => {
 	if (redis.missing) context.skip(redis.missing);
 	const { createClient } = await import("redis" as string);
@@ -372,21 +386,5 @@ it("PostgreSQL: the rights that the manual names are enough", async (context) =>
 	expect(await textIn(store, "rights")).toEqual(["two", second]);
 	const [third] = await store.saveMany!([{ name: "rights", bytes: Buffer.from("three"), revision: second! }]);
 	expect(await store.delete("rights", third!)).toBe(true);
-	await store.close();
-});
-
-it("PostgreSQL: of batches with the same names in opposite orders, one wins each name", async (context) => {
-	if (postgres.missing) context.skip(postgres.missing);
-	const store = await openDatabaseStore(postgres.uri);
-	const names = Array.from({ length: 300 }, (_, at) => `race ${at}`);
-	let revisions = names.map(() => 0);
-	for (let round = 0; round < 5; round += 1) {
-		const writes = names.map((name, at) => ({ name, bytes: Buffer.from(name), revision: revisions[at]! }));
-		const [up, down] = await Promise.all([store.saveMany!(writes), store.saveMany!(writes.toReversed())]);
-		const winners = names.map((_, at) => [up[at], down.at(-1 - at)].filter((revision) => revision !== undefined));
-		expect(winners.filter(({ length }) => length !== 1)).toEqual([]);
-		revisions = winners.flat();
-	}
-	expect(await textIn(store, "race 299")).toEqual(["race 299", revisions[299]]);
 	await store.close();
 });

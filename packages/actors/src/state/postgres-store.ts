@@ -1,10 +1,9 @@
 /** Stores states in a table of a PostgreSQL database, with the client `pg`. */
 import { nextTurn, type StateStore, type StateWrite } from "@skein/kernel";
 import { unreachable } from "@skein/kernel/database-client";
-import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
-import { markAsOutage } from "./mark-as-outage.js";
+import { openQueries, type Queries } from "./postgres-queries.js";
 
-type Pool = Pick<PostgresPool<Row>, "query" | "end">;
+type Pool = Queries<Row>;
 interface Row {
 	readonly name: string;
 	readonly revision: string;
@@ -30,7 +29,7 @@ SELECT name, revision, substring($5::bytea FROM start FOR size) AS bytes
 FROM unnest($1::text[], $2::bigint[], $3::int[], $4::int[]) AS w (name, revision, start, size)`;
 /** Both statements take their locks in the order of the names, so that the batches of two nodes cannot deadlock. */
 const INSERT_MANY = `
-INSERT INTO skein_states (name, bytes) SELECT name, bytes FROM (${WRITES}) AS w ORDER BY name
+INSERT INTO skein_states (name, bytes) SELECT name, bytes FROM (${WRITES}) AS w WHERE revision = 0 ORDER BY name
 ON CONFLICT DO NOTHING RETURNING name, revision::text`;
 const UPDATE_MANY = `
 WITH locked AS (
@@ -39,6 +38,9 @@ WITH locked AS (
 )
 UPDATE skein_states AS s SET bytes = locked.bytes, revision = nextval('skein_revisions')
 FROM locked WHERE s.name = locked.name AND s.name = ANY($1) RETURNING s.name, s.revision::text`;
+/** One statement, so that a batch which fails has written nothing. */
+const INSERT_AND_UPDATE_MANY = `
+WITH inserted AS (${INSERT_MANY}), updated AS (${UPDATE_MANY}) SELECT * FROM inserted UNION ALL SELECT * FROM updated`;
 
 const LOAD_MANY =
 	"SELECT name, revision::text, encode(bytes, 'base64') AS bytes FROM skein_states WHERE name = ANY($1)";
@@ -47,7 +49,7 @@ const MAX_LOADS_PER_QUERY = 32;
 
 /** The revisions of all states are counted together, so that a state which was deleted and created again gets a new one. */
 export async function openPostgresStore(address: string): Promise<StateStore> {
-	const pool = await openPool(address);
+	const pool = await openQueries<Row>(address);
 	try {
 		// A user who may not create tables can still use one that exists.
 		const { rows } = await pool.query("SELECT 1 WHERE to_regclass('skein_states') IS NOT NULL");
@@ -77,9 +79,7 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 						[name, bytes, revision],
 					),
 		async saveMany(writes) {
-			const inserts = writes.filter(({ revision }) => revision === 0);
-			const updates = writes.filter(({ revision }) => revision !== 0);
-			const rows = [...(await writeAll(pool, INSERT_MANY, inserts)), ...(await writeAll(pool, UPDATE_MANY, updates))];
+			const rows = await writeAll(pool, writes);
 			const revisions = new Map(rows.map(({ name, revision }) => [name, Number(revision)]));
 			return writes.map(({ name }) => revisions.get(name));
 		},
@@ -101,18 +101,6 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 	};
 }
 
-/** The SQLSTATEs of lost connections, of too many, and of a server that stops or starts. */
-const OUTAGE_CODES = /^(?:08|53300|57P0[1-3])/;
-
-async function openPool(address: string): Promise<Pool> {
-	const pool = await createPool<Row>(address, "actors.store");
-	const fail = (error: Error & { severity?: string; code?: string }): never => {
-		const isOutage = error.severity === undefined || OUTAGE_CODES.test(error.code ?? "");
-		throw isOutage ? markAsOutage(error) : error;
-	};
-	return { query: (text, values) => pool.query(text, values).catch(fail), end: () => pool.end() };
-}
-
 /** Returns a function that finds a row. The loads of one turn share queries, and none joins a query that was sent already. */
 function batchLoads(pool: Pool): (name: string) => Promise<Row | undefined> {
 	let open: { readonly names: string[]; readonly rows: Promise<readonly Row[]> } | undefined;
@@ -132,8 +120,9 @@ function batchLoads(pool: Pool): (name: string) => Promise<Row | undefined> {
 }
 
 /** Resolves with the rows that were written. */
-async function writeAll(pool: Pool, statement: string, writes: readonly StateWrite[]): Promise<readonly Row[]> {
-	if (writes.length === 0) return [];
+async function writeAll(pool: Pool, writes: readonly StateWrite[]): Promise<readonly Row[]> {
+	const inserts = writes.filter(({ revision }) => revision === 0).length;
+	const statement = inserts === 0 ? UPDATE_MANY : inserts === writes.length ? INSERT_MANY : INSERT_AND_UPDATE_MANY;
 	const sizes = writes.map(({ bytes }) => bytes.length);
 	const starts = [1];
 	for (const size of sizes.slice(0, -1)) starts.push(starts.at(-1)! + size);

@@ -14,6 +14,7 @@ import {
 	RESPONSE_TIMEOUT_MS,
 	unreachable,
 } from "@skein/kernel/database-client";
+import { markAsOutage } from "./mark-as-outage.js";
 
 /** The subset of `redis` that is used. */
 interface Client {
@@ -72,6 +73,10 @@ const outdatedClient = (address: string): SkeinError =>
  */
 const isFromReplica = (error: unknown): boolean =>
 	error instanceof Error && /\b(?:READONLY|MASTERDOWN) /.test(error.message);
+
+/** The errors of the server begin with a code. All others come from the connection. */
+const isOutage = (error: unknown): boolean =>
+	isFromReplica(error) || (error instanceof Error && /^(?:LOADING |BUSY |(?![A-Z]{3,} ))/.test(error.message));
 
 /** A cluster with one shard never redirects, and works like a single server. */
 const isFromCluster = (error: unknown): boolean =>
@@ -137,7 +142,7 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 			return await withinTimeout(client, client.sendCommand(args, COMMAND_OPTIONS));
 		} catch (error) {
 			if (isFromCluster(error)) throw unsupportedCluster(address, error);
-			if (isRetry || !isFromReplica(error)) throw error;
+			if (isRetry || !isFromReplica(error)) throw isOutage(error) ? markAsOutage(error) : error;
 			if (opened === used) {
 				opened = connect();
 				// The other commands in flight still get their responses, or their errors.
