@@ -5,7 +5,7 @@
  * P2  a request ends when no actor waits for it any longer.
  * P3  if all nodes are stopping, a request fails unless a node has it already.
  */
-import { type Clock, isSkeinError, type Rejection, SkeinError, UNSCHEDULABLE, warnOnce } from "@skein/kernel";
+import { type Clock, isDueToCordon, isSkeinError, SkeinError, warnOnce } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import type { PlacerOptions } from "@skein/runtime/seam";
@@ -135,11 +135,4 @@ export class SpawnPlacements {
 		if (words.local === true || words.waitForNodes === true || !isLastNode(runtime)) return undefined;
 		return new SkeinError("SKEIN_NODE_DRAINING", `the actor ${entry} cannot start: ${describeLastNode(home)}`);
 	}
-}
-
-/** Whether some node would take the actor without its cordon. */
-function isDueToCordon({ details }: SkeinError): boolean {
-	const { reasons = {} } = details as { reasons?: Readonly<Record<string, readonly Rejection[]>> };
-	const isTemporary = ({ mayChange, taint }: Rejection): boolean => mayChange || taint?.key === UNSCHEDULABLE;
-	return Object.values(reasons).some((ofNode) => ofNode.every(isTemporary));
 }

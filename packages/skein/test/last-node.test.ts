@@ -177,3 +177,17 @@ it("calls that a stopping node refuses start before later ones when the node is 
 	await Promise.all(calls);
 	expect(begun).toEqual([...calls.keys()]);
 });
+
+const nap = distributed({ id: "last/nap", module: import.meta.url, idempotent: true, retries: 1 }, () => sleep(1_000));
+
+it("a call that finds no node after a lost attempt says that it may have run", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	const retried = cluster.program.spawnFn(nap).catch(({ code, details }) => [code, details.mayHaveRun]);
+	await cluster.advance(100);
+	cluster.kill("node-1");
+	await cluster.advance("1m");
+	expect(await retried).toEqual(["SKEIN_UNSCHEDULABLE", true]);
+	const fresh = cluster.program.spawnFn(nap).catch(({ code, details }) => [code, details.mayHaveRun]);
+	await cluster.advance("1m");
+	expect(await fresh).toEqual(["SKEIN_UNSCHEDULABLE", undefined]);
+});

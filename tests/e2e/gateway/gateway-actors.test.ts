@@ -12,7 +12,7 @@ import { ROOT } from "../../support/install-skein.js";
 import { CLI } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
 
-const ROOM = `import { actor, actorOf, currentActor, currentClient, distributed } from "skein";
+const ROOM = `import { actor, actorOf, currentActor, currentClient, distributed, place } from "skein";
 import { currentRun, currentStep, durable, step, waitFor } from "skein/durable";
 import { existsSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
@@ -42,6 +42,9 @@ export class Room {
 	}
 	die(): void {
 		process.exit(1);
+	}
+	async misplace(): Promise<void> {
+		await place().withNodeSelector({ role: "none" }).spawnFn(answer);
 	}
 	async ask(key: string): Promise<string> {
 		return (await durable({ key }).spawnFn(answer)).id;
@@ -157,6 +160,31 @@ it("the command gets events from a node that takes no more generators, and finis
 	await stopped.text();
 	writeFileSync(join(node.folder, "released"), "");
 	expect([await (await held).json(), await closed]).toEqual(["finished", [0, null]]);
+});
+
+it("a client is told that it can repeat a call that only a cordoned node would take", async () => {
+	const files = { "room.ts": ROOM };
+	const flags = ["--entry", "room.ts", "--insecure"];
+	const node = await start(files, "node", ...flags, "--name", "only", "--transport", "tcp://127.0.0.1:0");
+	const { origin } = await start(
+		files,
+		...["gateway", ...flags, "--threads", "0", "--seed", node.origin, "--http", "127.0.0.1:0"],
+		...["--expose-actor", "my-app/Room#say,my-app/Room#count,my-app/Room#misplace"],
+	);
+	const client = connect(origin);
+	onTestFinished(() => client.close());
+	let rooms = 0;
+	type Room = { say(text: string): void; count(to: number): AsyncGenerator<number>; misplace(): void };
+	const newRoom = () => client.actor<Room>("my-app/Room", String(rooms++));
+	const error = { code: "SKEIN_UNSCHEDULABLE", status: 503 };
+	await expect(newRoom().misplace()).rejects.toMatchObject({ ...error, retryable: false, mayHaveRun: true });
+
+	using project = userProject({});
+	const cordon = await project.skein("cordon", "only", "--seed", node.origin);
+	expect(cordon.stderr + cordon.stdout).toContain("taints skein/unschedulable");
+	const refusal = { ...error, retryable: true, mayHaveRun: false };
+	await vi.waitFor(() => expect(newRoom().say("hi")).rejects.toMatchObject(refusal), 30_000);
+	await expect(newRoom().count(1)[Symbol.asyncIterator]().next()).rejects.toMatchObject(refusal);
 });
 
 it("the command refuses actors on a public address without authentication", async () => {

@@ -1,7 +1,15 @@
 /** Converts errors to problem details (RFC 9457) with a matching HTTP status, and sends them. */
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
-import { type ErrorCode, errorCodes, isSkeinError, nextTurn, realClock, SkeinError } from "@skein/kernel";
+import {
+	type ErrorCode,
+	errorCodes,
+	isDueToCordon,
+	isSkeinError,
+	nextTurn,
+	realClock,
+	SkeinError,
+} from "@skein/kernel";
 
 export interface HttpResponse {
 	readonly status: number;
@@ -130,7 +138,8 @@ export function problemOf(error: unknown): Problem {
 		return { ...problem, title, status: 503, detail: error.message, retryable: true };
 	}
 	if (isSkeinError(error)) {
-		const { code, message, retryable, details } = error;
+		const { code, message, details } = error;
+		const retryable = error.retryable || isDueToCordon(error);
 		const { pointer, where } = details;
 		// Only the caller's input has a position in the body. An invalid result is not the caller's fault.
 		const isOfResult =

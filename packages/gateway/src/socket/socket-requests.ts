@@ -10,7 +10,7 @@
 import { type ClientRequest, STREAM_WINDOW, toWire } from "@skein/client/protocol";
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import { NO_CONTEXT } from "../call-context.js";
-import type { Callable } from "../exposed-functions.js";
+import type { Callable, CallHandle } from "../exposed-functions.js";
 import type { CallLimits } from "../http/call-limits.js";
 import { problemOf } from "../http/problems.js";
 import type { Grant } from "../sessions.js";
@@ -29,7 +29,8 @@ interface RequestOptions {
 
 interface OpenRequest {
 	readonly id: number;
-	hasStarted?: boolean;
+	/** The call or stream, once it has been made. */
+	call?: Pick<CallHandle, "node">;
 	hasEnded?: boolean;
 	isSubscription?: boolean;
 	isAbortable?: boolean;
@@ -156,13 +157,13 @@ export class SocketRequests {
 		if (fn.result.kind === "stream") {
 			this.#subscribe(request);
 			const stream = fn.stream(args, NO_CONTEXT);
-			request.hasStarted = true;
+			request.call = stream;
 			request.stop = () => stream.abort();
 			this.#writer.send("stream", request.id);
 			return void this.#sendStream(request, stream);
 		}
 		const handle = fn.call(args, NO_CONTEXT);
-		request.hasStarted = true;
+		request.call = handle;
 		if (request.isAbortable) request.stop = () => handle.abort();
 		return handle;
 	}
@@ -258,7 +259,7 @@ export class SocketRequests {
 		// Over HTTP, a code is always a string.
 		const { code } = Object(error);
 		const problem = { ...problemOf(error), ...(Number.isFinite(code) && { code }) };
-		this.#writer.send("error", request.id, { ...problem, mayHaveRun: request.hasStarted === true });
+		this.#writer.send("error", request.id, { ...problem, mayHaveRun: mayHaveRun(request, error) });
 		this.#end(request);
 	}
 
@@ -272,4 +273,10 @@ export class SocketRequests {
 		request.stop?.();
 		request.wake?.();
 	}
+}
+
+/** An error that the function has thrown comes from a node, even if it says that some other call has found none. */
+function mayHaveRun({ call }: OpenRequest, error: unknown): boolean {
+	if (call === undefined) return false;
+	return !isSkeinError(error, "SKEIN_UNSCHEDULABLE") || call.node !== undefined || error.details.mayHaveRun === true;
 }

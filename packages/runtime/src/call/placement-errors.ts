@@ -62,7 +62,8 @@ export function unreached(id: string, name: string): SkeinError {
 function unschedulable(call: OutgoingCall, placement: FailedPlacement, missing: readonly MissingSeed[]): SkeinError {
 	const { summary, remedy } = placement.explain();
 	const change = remedy === undefined ? "" : `; ${remedy}`;
-	const details = { reasons: placement.reasons };
+	// An earlier attempt may have been lost with its node.
+	const details = { reasons: placement.reasons, ...(call.extras.mayHaveRun && { mayHaveRun: true }) };
 	const message = `${call.entry.id}: ${summary}${change}${notReached(missing)}`;
 	return new SkeinError("SKEIN_UNSCHEDULABLE", message, { details });
 }
