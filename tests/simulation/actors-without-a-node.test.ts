@@ -16,7 +16,12 @@ class Greeter {
 }
 
 @actor()
-class Porter extends Greeter {}
+class Porter extends Greeter {
+	async greetLate(): Promise<string> {
+		await pause(2_000);
+		return this.greet();
+	}
+}
 
 @actor({ restart: RESTART, timeout: "2s" })
 class Clerk extends Greeter {}
@@ -51,6 +56,43 @@ it.for(KINDS)("%s comes back when its only node is drained and replaced", (kind)
 		expect(await greeter.greet()).toBe("hello");
 	}, ONE_NODE),
 );
+
+it.for([
+	["an actor with `restart`", () => place().waitForNodes().spawnActor(Greeter)],
+	[
+		"a supervised actor",
+		() =>
+			place()
+				.waitForNodes()
+				.supervise({ children: { inner: { children: { porter: [Porter] } } } }).children.inner.porter,
+	],
+] as const)("with `waitForNodes`, %s comes back after its only node has crashed", ([, start]) =>
+	explore(async ({ cluster }) => {
+		const greeter = start();
+		await greeter.greet();
+		cluster.kill("node-1");
+		await pause(60_000);
+		cluster.restart("node-1");
+		expect(await greeter.greet()).toBe("hello");
+	}, ONE_NODE),
+);
+
+it("the children of `place().supervise` have its placement and its timeout", () =>
+	explore(
+		async ({ cluster }) => {
+			await cluster.program.changeNode("node-3", { setLabels: { role: "door" } });
+			await pause(1_000);
+			const doors = place().withNodeSelector({ role: "door" }).withTimeout("1s");
+			const { children } = doors.supervise({ children: { a: [Porter], b: [Porter], c: [Porter] } });
+			for (const porter of Object.values(children)) {
+				const call = porter.greet();
+				await call;
+				expect(call.node).toBe("node-3");
+			}
+			await expect(children.a.greetLate()).rejects.toMatchObject({ code: "SKEIN_TASK_DEADLINE" });
+		},
+		{ ...ONE_NODE, nodes: 3 },
+	));
 
 it.for(KINDS)("%s ends if another taint keeps it off its only node", (kind) =>
 	explore(async ({ cluster }) => {

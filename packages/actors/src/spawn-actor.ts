@@ -1,8 +1,8 @@
 /** The functions that spawn, tell, stop, kill and watch an actor. */
-import { SkeinError, unknownOptionCheck, warnOnce } from "@skein/kernel";
+import { SkeinError, unknownOptionCheck } from "@skein/kernel";
 import { type ActorClass, findFunction, requireActor } from "@skein/registry";
 import type { JoinHandle, Placer } from "@skein/runtime";
-import { addPlaceVerb, findCurrentTask, optionsOfPlacer, place } from "@skein/runtime/seam";
+import { addPlaceVerb, findCurrentTask, place } from "@skein/runtime/seam";
 import type { ActorOptions } from "./actor.js";
 import type { ActorEnd } from "./actor-call.js";
 import { ActorTurn } from "./actor-cell.js";
@@ -15,6 +15,7 @@ import { createMethods } from "./method-proxy.js";
 import { nextId } from "./next-id.js";
 import { outliveAbort } from "./outlive-abort.js";
 import { sendTell } from "./pending-tells.js";
+import { placementOf } from "./placement-of.js";
 import { warnOfRefusal } from "./refusals.js";
 import { flushSpawns, requestSpawn } from "./spawn-requests.js";
 import { refuseActivation } from "./start-hooks.js";
@@ -72,9 +73,7 @@ function spawnActorBy<C extends ActorClass>(
 	const { id: name, entry, options } = requireActor(actorClass);
 	const { restart } = options as ActorOptions;
 	const id = nextId();
-	const words = optionsOfPlacer(where);
-	if (words.logs === true) warnOfPlacer(name, "withLogs");
-	if (words.labels !== undefined) warnOfPlacer(name, "withLabels");
+	const words = placementOf(where, name);
 	const limits = withRestarts(callLimits(actorClass, words), restart !== undefined);
 	const remote = new RemoteActor({ id, entry, streams: streamsOf(actorClass), limits, by: where });
 	const thread = Object.keys(words).length === 0 ? findCurrentTask()?.thread : undefined;
@@ -82,9 +81,6 @@ function spawnActorBy<C extends ActorClass>(
 	requestSpawn(where, remote, request, args);
 	return createRef(remote);
 }
-
-const warnOfPlacer = (name: string, method: string): void =>
-	warnOnce(`${name}: ${method}() does not apply to an actor or its messages`, "SKEIN_FUNCTION_OPTIONS");
 
 /**
  * Returns the actor's methods as fire-and-forget messages. An error is printed on the actor's node. A message to an

@@ -1,14 +1,15 @@
 /** `supervise` starts actors that are restarted and stopped together. */
 import { type Duration, isSkeinError, parseDuration, SkeinError, unknownOptionCheck } from "@skein/kernel";
 import { type ActorClass, findFunction, requireActor } from "@skein/registry";
-import type { JoinHandle } from "@skein/runtime";
-import { callHere, optionsOfPlacer, place } from "@skein/runtime/seam";
+import type { JoinHandle, Placer } from "@skein/runtime";
+import { addPlaceVerb, callHere, place } from "@skein/runtime/seam";
 import type { ActorRef } from "./actor-refs.js";
 import { createRef, RemoteActor } from "./actor-refs.js";
 import type { ActorAddress } from "./home-actor.js";
 import { findActor, superviseActors } from "./home-calls.js";
 import { callLimits, withRestarts } from "./message-limits.js";
 import { nextId } from "./next-id.js";
+import { placementOf } from "./placement-of.js";
 import { RestartBudget, type RestartRule } from "./restart-budget.js";
 import { streamsOf } from "./stream-methods.js";
 import type { ChildRequest, SupervisorRequest } from "./supervision-tree.js";
@@ -70,6 +71,11 @@ type Checked<C> = C extends readonly [infer A extends ActorClass, ...infer P]
 			? Omit<C, "children"> & { readonly children: { readonly [K in keyof M]: Checked<M[K]> } }
 			: C;
 
+/** The options of a tree whose children all have the arguments that their constructors need. */
+type CheckedTree<C extends Children> = SupervisorOptions<C> & {
+	readonly children: { readonly [K in keyof C]: Checked<C[K]> };
+};
+
 /** A reference to a supervisor. `stopActor`, `killActor` and `watchActor` accept it like an actor. */
 export type SupervisorRef<C> = ActorRef<unknown> & {
 	/** The references of the children, by name. They stay valid across restarts. */
@@ -78,6 +84,15 @@ export type SupervisorRef<C> = ActorRef<unknown> & {
 
 /** @internal All actors below each supervisor that this thread has started. */
 export const childrenOf: WeakMap<RemoteActor, readonly RemoteActor[]> = new WeakMap();
+
+declare module "@skein/runtime/verbs" {
+	interface PlaceVerbs {
+		/** Like `supervise`. The placer's options apply to each start and restart of each child. */
+		supervise<const C extends Children>(options: CheckedTree<C>): SupervisorRef<C>;
+	}
+}
+
+addPlaceVerb("supervise", superviseBy);
 
 /**
  * Starts a supervision tree, as in Erlang/OTP: a group of actors that are restarted when they fail. It returns the
@@ -90,10 +105,12 @@ export const childrenOf: WeakMap<RemoteActor, readonly RemoteActor[]> = new Weak
  * await shop.children.orders.add("tea");
  * await stopActor(shop);
  */
-export function supervise<const C extends Children>(
-	options: SupervisorOptions<C> & { readonly children: { readonly [K in keyof C]: Checked<C[K]> } },
-): SupervisorRef<C> {
-	const by = place();
+export function supervise<const C extends Children>(options: CheckedTree<C>): SupervisorRef<C> {
+	return superviseBy(place(), options);
+}
+
+function superviseBy<C extends Children>(by: Placer, options: SupervisorOptions<C>): SupervisorRef<C> {
+	const placement = placementOf(by, "supervise");
 	const refs: ((started: JoinHandle<unknown>) => void)[] = [];
 	const remotes: RemoteActor[] = [];
 	const { tree, children } = describe(options, (id, of) => {
@@ -101,7 +118,7 @@ export function supervise<const C extends Children>(
 			id,
 			entry: requireActor(of).entry,
 			streams: streamsOf(of),
-			limits: withRestarts(callLimits(of)),
+			limits: withRestarts(callLimits(of, placement)),
 			by,
 		});
 		remotes.push(remote);
@@ -119,7 +136,7 @@ export function supervise<const C extends Children>(
 	});
 	const id = nextId();
 	const remote = new RemoteActor({ id, entry: superviseActors, streams: [], by });
-	const started = callHere(by).spawnFn(superviseActors, id, optionsOfPlacer(by), tree);
+	const started = callHere(by).spawnFn(superviseActors, id, placement, tree);
 	remote.settleBy(started);
 	childrenOf.set(remote, remotes);
 	for (const settle of refs) settle(started);
