@@ -40,6 +40,7 @@ export class RunAttempt implements Attempt {
 	token: number | undefined;
 	usesJournal = false;
 	hasTolerations = false;
+	wasRefused = false;
 	readonly host: AttemptHost;
 	readonly number: number;
 	#slot: Slot | undefined;
@@ -148,6 +149,9 @@ export class RunAttempt implements Attempt {
 			timeout,
 			onFirstReport: (progress: AsyncIterable<unknown>): void => {
 				reports = storeReports(this.run, progress, this.host);
+			},
+			onRefused: (): void => {
+				this.wasRefused = true;
 			},
 			...writeFacts(this.run.head, idle, isNew, configured?.timeout),
 		};

@@ -44,11 +44,13 @@ export interface Attempt {
 	readonly usesJournal: boolean;
 	/** Only then may the run come back to a cordoned node. */
 	readonly hasTolerations: boolean;
+	/** True if the call has failed before the function started. */
+	readonly wasRefused: boolean;
 	/** Leaves the run to other nodes. */
 	putBack(changes?: Partial<RunHead>, delay?: number): Promise<void>;
 }
 
-/** @param node where the function ran. Undefined if it never did */
+/** @param node where the function ran. Undefined if no node took the call */
 export async function storeThrown(attempt: Attempt, error: unknown, node: string | undefined): Promise<void> {
 	const { run, host, usesJournal } = attempt;
 	if (node === undefined && isSkeinError(error))
@@ -58,6 +60,12 @@ export async function storeThrown(attempt: Attempt, error: unknown, node: string
 	// A node of an earlier release cannot read the call or the journal.
 	if (node !== host.name && (isSkeinError(error, "SKEIN_DURABLE_FORMAT") || isUnknownSection(error)))
 		return attempt.putBack({ problem: `${node}: ${errorMessage(error)}` }, OLD_NODE_RETRY_DELAY_MS);
+	// For example, the node cannot import the module or start a thread. That says nothing about the run.
+	if (attempt.wasRefused && isSkeinError(error)) {
+		const { function: id } = run.head;
+		warnOnce(`workflows: the runs of ${id} wait, because ${node} cannot start them: ${error.message}`, error.code, id);
+		return attempt.putBack({ problem: `${node}: ${error.message}` }, NO_NODE_RETRY_DELAY_MS);
+	}
 	if (run.head.onCancel !== undefined && isCancelOf(run.id, error))
 		return void (await host.connection.use((store) => store.cancel(run.id, true)));
 	// Its code may be that of another release, which some node still has.

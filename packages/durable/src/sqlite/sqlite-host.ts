@@ -159,7 +159,7 @@ export function storeError(error: unknown): SkeinError {
 		return new SkeinError("SKEIN_DURABLE_FULL", `the disk of the workflow store is full: ${message}`);
 	if (/too big/i.test(message))
 		return new SkeinError("SKEIN_DURABLE_TOO_LARGE", `a durable call is larger than SQLite can store: ${message}`);
-	if (/locked|busy|I\/O|unable to open|readonly/i.test(message))
+	if (/locked|busy|I\/O|unable to open|readonly|too many open files|file table overflow|out of memory/i.test(message))
 		return new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", `the workflow store is not responding: ${message}`);
 	return new SkeinError("SKEIN_DURABLE_FORMAT", `the workflow store cannot be used: ${message}`, { cause: error });
 }

@@ -7,7 +7,7 @@ import { networkOf } from "@skein/kernel";
 import { expect, it, vi } from "vitest";
 import { STATE } from "../../src/sql/tables.js";
 import { type Database, openDatabase } from "../../src/sqlite/open-directory.js";
-import { SqliteHost } from "../../src/sqlite/sqlite-host.js";
+import { SqliteHost, storeError } from "../../src/sqlite/sqlite-host.js";
 import { valueBytes } from "../../src/stored-record.js";
 import { textOf } from "../conformance/fake-node.js";
 import { newRun } from "../conformance/store-under-test.js";
@@ -87,3 +87,8 @@ it("both kinds of SQLite read and write one file", async (context) => {
 	own.close();
 	other.close();
 });
+
+it.each(["EMFILE: too many open files, open 'runs.bell'", "ENFILE: file table overflow", "out of memory"])(
+	"a shortage of the machine is an outage, and not a damaged store: %s",
+	(message) => expect(storeError(new Error(message)).code).toBe("SKEIN_TRANSPORT_UNREACHABLE"),
+);

@@ -54,6 +54,8 @@ export interface Fence {
 	readonly thread?: number | undefined;
 	/** @internal Stays with the caller, and gets the `progress` of the call. Most runs report nothing, and so need no reader. */
 	readonly onFirstReport?: (progress: AsyncIterable<unknown>) => void;
+	/** @internal Stays with the caller, and is called if the call fails without having started. */
+	readonly onRefused?: () => void;
 }
 
 const FENCE_HEADER_BYTES = 12;

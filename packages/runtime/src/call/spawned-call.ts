@@ -190,6 +190,7 @@ export class SpawnedCall extends OutgoingCall {
 		const late = this.abortAsked ? undefined : this.late;
 		if (failure.kind === "unplaced") {
 			if (late?.follows(failure.error, false) === true) return;
+			this.plan.overrides?.fence?.onRefused?.();
 			// The call waited for the result of another one, which was aborted.
 			const isAborted = failure.error instanceof JoinError && failure.error.code === "SKEIN_TASK_CANCELLED";
 			const error = joinStacks(failure.error, this.#spawned, placeOf(this.id, this));
