@@ -60,13 +60,32 @@ it("a batch that fails has written nothing", async () => {
 it("a save is repeated if the server has just closed its idle connection", async () => {
 	const store = await open();
 	// The server sends this while the statement is on its way.
-	const idle = new pg.Client(postgres.uri);
-	await idle.connect();
+	const idle = await connect();
 	const closed = once(idle, "error");
 	await idle.on("error", () => undefined).query("SET idle_session_timeout = 1");
 	using query = vi.spyOn(pg.Pool.prototype, "query").mockRejectedValueOnce((await closed)[0]);
 	expect(await store.save("idle", Buffer.from("one"), 0)).toBeGreaterThan(0);
 	expect(query).toHaveBeenCalledTimes(2);
+});
+
+it("saves and loads share the connections that the server allows", async () => {
+	await open();
+	const admin = await connect();
+	await admin.query(
+		"CREATE USER few PASSWORD 'secret' CONNECTION LIMIT 2; GRANT pg_read_all_data, pg_write_all_data TO few",
+	);
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const store = await openPostgresStore(
+		Object.assign(new URL(postgres.uri), { username: "few", password: "secret" }).href,
+	);
+	onTestFinished(() => store.close());
+	const names = Array.from({ length: 500 }, (_, at) => `few ${at}`);
+	const revisions = await Promise.all(names.map((name) => store.save(name, Buffer.from(name), 0)));
+	expect(await Promise.all(names.map(async (name) => (await store.load(name))?.revision))).toEqual(revisions);
+	expect(warn.mock.calls).toEqual([
+		[expect.stringContaining('too many connections for role "few"'), expect.anything()],
+	]);
+	expect(JSON.stringify(warn.mock.calls)).not.toContain("secret");
 });
 
 it("a read-only server is an outage", async () => {
@@ -75,11 +94,16 @@ it("a read-only server is an outage", async () => {
 	await expect(saved).rejects.toMatchObject({ code: "25006", isActorStoreOutage: true });
 });
 
-/** Changes the state in a transaction that stays open. */
-async function lock(name: string) {
+async function connect() {
 	const client = new pg.Client(postgres.uri);
 	await client.connect();
 	onTestFinished(() => client.end());
+	return client;
+}
+
+/** Changes the state in a transaction that stays open. */
+async function lock(name: string) {
+	const client = await connect();
 	await client.query("BEGIN");
 	await client.query("UPDATE skein_states SET revision = nextval('skein_revisions') WHERE name = $1", [name]);
 	return client;

@@ -12,6 +12,10 @@ import { scheduleResponseTimeout } from "./waiting.js";
 
 /** The subset of a `Pool` of `pg` that is used. */
 export interface PostgresPool<Row = unknown> {
+	/** The connections that are open or opening. */
+	readonly totalCount: number;
+	/** The pool reads its size at each request. */
+	readonly options: { max: number };
 	on(event: "error", listener: () => void): void;
 	query(text: string, values?: readonly unknown[]): Promise<{ readonly rows: readonly Row[] }>;
 	connect(): Promise<PostgresClient>;
