@@ -1,6 +1,6 @@
 /**
  * Calls the method of a reminder that is due, and decides what is stored afterwards. A method that throws is retried with exponential backoff.
- * If it was not reached, or a shutdown has interrupted it, it is retried forever.
+ * If it was not reached, its actor cannot be created, or a shutdown has interrupted it, it is retried forever.
  */
 import { existsSync } from "node:fs";
 import { posix, sep } from "node:path";
@@ -23,6 +23,8 @@ export const RETRY_DELAY_MS = 5_000;
 /** The delay after the first error of a method. It is four times as long after each further one: 6 hours together. */
 const INITIAL_BACKOFF_MS = 1_000;
 const MAX_FAILURES = 8;
+/** Further failures to create the actor use up no retry, and the delay stays at 17 minutes. */
+const MAX_COUNTED_CREATIONS = 5;
 /** Actors are out of reach for a moment in each restart, so a warning comes only after this time. */
 const MISSED_WARNING_MS = 60_000;
 
@@ -81,8 +83,10 @@ export class ReminderDelivery {
 				this.#noteMiss(entry, error);
 				return postponed(reminder, RETRY_DELAY_MS, failures);
 			}
+			// Without a node, the actor could not be created.
+			const counted = call?.node === undefined ? Math.min(failures, MAX_COUNTED_CREATIONS) : failures;
 			const retry =
-				failures < MAX_FAILURES ? postponed(reminder, INITIAL_BACKOFF_MS * 4 ** failures, failures + 1) : undefined;
+				counted < MAX_FAILURES ? postponed(reminder, INITIAL_BACKOFF_MS * 4 ** counted, counted + 1) : undefined;
 			const regular = repeated(reminder);
 			const next = retry === undefined || (regular !== undefined && regular.due <= retry.due) ? regular : retry;
 			if (regular !== undefined && lacksMethod(error, entry, method)) {
