@@ -1,7 +1,7 @@
 /** The part of `connectNats` that opens the connection. It is a separate file because it loads the client for NATS. */
 import type { Socket } from "node:net";
 import { type NatsConnection, type NatsConnectionImpl, RequestOne, TimeoutError } from "@nats-io/transport-node";
-import { isSkeinError, keepAliveUntil, realClock, scheduleResponseTimeout } from "@skein/kernel";
+import { isSkeinError, keepAliveUntil, realClock, scheduleResponseTimeout, warnOnce } from "@skein/kernel";
 import { parseAddress } from "@skein/transport";
 import type { NatsOptions } from "@skein/transport-nats";
 import { connectServer, createServerError } from "@skein/transport-nats/connect";
@@ -23,9 +23,20 @@ export async function openNats({ address, login, also = [], timeout }: NatsConne
 	try {
 		const connection = await connectServer({ ...login, address: parsed, also, timeout });
 		closeWhenSilent(connection);
+		void warnOfRefusals(connection);
 		return withResponseTimeouts(connection);
 	} catch (error) {
 		throw isSkeinError(error) ? error : createServerError(`nats://${parsed.servers.join(",")}`, error as Error);
+	}
+}
+
+/** The server does not say which subscription is over its limit, so that one just gets no messages. */
+async function warnOfRefusals(connection: NatsConnection): Promise<void> {
+	const server = connection.getServer();
+	for await (const status of connection.status()) {
+		if (status.type !== "error" || !/subscription/i.test(status.error.message)) continue;
+		const message = `the NATS server at ${server} has refused a subscription, so results and signals of workflows can come minutes late: ${status.error.message}; check the limits and permissions of the account`;
+		warnOnce(message, "SKEIN_TRANSPORT_DENIED", server);
 	}
 }
 
