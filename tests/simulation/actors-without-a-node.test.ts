@@ -26,6 +26,9 @@ class Porter extends Greeter {
 @actor({ restart: RESTART, timeout: "2s" })
 class Clerk extends Greeter {}
 
+@actor()
+class Usher extends Greeter {}
+
 const STARTS = {
 	"an actor with `restart`": () => spawnActor(Greeter),
 	"a supervised actor": () => supervise({ restart: RESTART, children: { porter: [Porter] } }).children.porter,
@@ -58,22 +61,21 @@ it.for(KINDS)("%s comes back when its only node is drained and replaced", (kind)
 );
 
 it.for([
-	["an actor with `restart`", () => place().waitForNodes().spawnActor(Greeter)],
-	[
-		"a supervised actor",
-		() =>
-			place()
-				.waitForNodes()
-				.supervise({ children: { inner: { children: { porter: [Porter] } } } }).children.inner.porter,
-	],
-] as const)("with `waitForNodes`, %s comes back after its only node has crashed", ([, start]) =>
+	[true, "ok"],
+	[false, "threw"],
+] as const)("a tree outlasts the crash of its only node only with `waitForNodes`: %s", ([waits, status]) =>
 	explore(async ({ cluster }) => {
-		const greeter = start();
+		using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
+		const where = waits ? place().waitForNodes() : place();
+		const { greeter } = where.supervise({
+			restart: { limit: 2, within: "1h" },
+			children: { greeter: [Usher] },
+		}).children;
 		await greeter.greet();
 		cluster.kill("node-1");
-		await pause(60_000);
+		await pause(300_000);
 		cluster.restart("node-1");
-		expect(await greeter.greet()).toBe("hello");
+		expect(await greeter.greet().outcome()).toMatchObject({ status });
 	}, ONE_NODE),
 );
 
