@@ -100,6 +100,7 @@ export const DURABLE_PROOFS: Proofs = {
 		expect(await Promise.all(runs.map((run) => run.result()))).toEqual(numbers(5));
 		expectOneAtATime();
 	},
+	"Faults of a node": real("threads", "tests/e2e/workflows/durable-node-faults.test.ts"),
 	"Store errors": real("a store that refuses requests", "packages/skein/test/workflow-store-faults.test.ts"),
 	async Retries(world) {
 		const run = await durable({ retries: 2 }).spawnFn(failAlways);
