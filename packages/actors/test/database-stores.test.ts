@@ -309,6 +309,7 @@ it("Redis: after a failover that leaves the connection open, states are saved on
 it.for([
 	["a closed connection", "", true],
 	["a server that starts", "-LOADING Redis is loading the dataset in memory\r\n", true],
+	["a server that cannot write to its disk", "-MISCONF Errors writing to the AOF file: No space left\r\n", true],
 	["a missing right", "-NOPERM this user has no permissions to run the 'hmget' command\r\n", undefined],
 ] as const)("Redis: whether %s is an outage", async ([, response, isOutage], context) => {
 	if (redis.missing) context.skip(redis.missing);

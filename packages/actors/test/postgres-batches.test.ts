@@ -94,6 +94,17 @@ it("a read-only server is an outage", async () => {
 	await expect(saved).rejects.toMatchObject({ code: "25006", isActorStoreOutage: true });
 });
 
+it.for([
+	["statement_timeout", "57014"],
+	["lock_timeout", "55P03"],
+])("a save that exceeds the server's %s is an outage", async ([setting, code]) => {
+	const revision = await (await open()).save(setting!, Buffer.from("one"), 0);
+	const store = await open(`${setting}=1000`);
+	await lock(setting!);
+	const saved = store.save(setting!, Buffer.from("two"), revision!);
+	await expect(saved).rejects.toMatchObject({ code, isActorStoreOutage: true });
+});
+
 async function connect() {
 	const client = new pg.Client(postgres.uri);
 	await client.connect();

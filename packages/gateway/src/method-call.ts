@@ -52,8 +52,7 @@ export function methodStream(stream: StreamHandle<unknown>): StreamHandle<unknow
 function forClient(cause: unknown): unknown {
 	if (isSkeinError(cause, "SKEIN_ACTOR_GONE") && cause.details.reactivates === true) return new Outage(cause);
 	const { isActorStoreFull, isActorStoreOutage } = Object(isSkeinError(cause) ? (cause as SkeinError).cause : cause);
-	if (isActorStoreFull === true)
-		return new Outage(cause as Error, "the disk of the actor store is full; try again later");
+	if (isActorStoreFull === true) return new Outage(cause as Error, "the actor store is full; try again later");
 	if (isActorStoreOutage !== true) return cause;
 	return new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "the actor store is not responding; try again later", { cause });
 }

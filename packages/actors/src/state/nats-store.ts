@@ -4,7 +4,7 @@ import { type KV, Kvm } from "@nats-io/kv";
 import type { NatsConnection } from "@nats-io/transport-node";
 import { realClock, SkeinError, type StateStore, wait } from "@skein/kernel";
 import { connectNats, replicated, unlessOtherWrote } from "@skein/runtime/seam";
-import { markAsOutage } from "./mark-as-outage.js";
+import { markAsFull, markAsOutage } from "./error-marks.js";
 
 const BUCKET = "skein-state";
 /** In milliseconds. */
@@ -14,6 +14,8 @@ const ELECTION_TIMEOUT_MS = 30_000;
 const RETRY_DELAY_MS = 250;
 /** The error code of a cluster that has no leader. */
 const NO_LEADER_CODE = 10_008;
+/** The error codes for the storage limits of an account and of the server. */
+const FULL_CODES = [10_002, 10_023];
 
 type Server = Omit<Parameters<typeof connectNats>[0], "timeout">;
 
@@ -89,7 +91,7 @@ class NatsStore implements StateStore {
 			try {
 				return await request(await this.#open());
 			} catch (error) {
-				if (!isNoResponse(error)) throw error;
+				if (!isNoResponse(error)) throw isFull(error) ? markAsFull(error) : error;
 				const mayRetry = this.#info?.cluster !== undefined && !this.#isClosed;
 				if (!mayRetry || realClock.now() - since > ELECTION_TIMEOUT_MS) throw markAsOutage(error);
 			}
@@ -127,6 +129,8 @@ function openBucket(connection: NatsConnection): Promise<KV> {
 	const reading = connection.info?.cluster === undefined ? {} : { allow_direct: false };
 	return replicated(connection, (replicas) => buckets.create(BUCKET, { history: 1, replicas, ...reading }));
 }
+
+const isFull = (error: unknown): boolean => error instanceof JetStreamApiError && FULL_CODES.includes(error.code);
 
 /** The names of the client's errors for requests that no server has responded to. */
 const NO_RESPONSE = /^(?:TimeoutError|RequestError|ClosedConnectionError|NoResponders(?:Error)?|JetStreamNotEnabled)$/;

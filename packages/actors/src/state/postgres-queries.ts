@@ -20,7 +20,7 @@ import {
 } from "@skein/kernel";
 import { RESPONSE_TIMEOUT_MS } from "@skein/kernel/database-client";
 import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
-import { markAsOutage } from "./mark-as-outage.js";
+import { markAsOutage } from "./error-marks.js";
 
 export type Queries<Row> = Pick<PostgresPool<Row>, "query" | "end">;
 type Result<Row> = Awaited<ReturnType<Queries<Row>["query"]>>;
@@ -34,8 +34,11 @@ const MAX_ATTEMPTS = 12;
 const [MIN_DELAY_MS, MAX_DELAY_MS] = [10, 2_000];
 /** How long the pool stays smaller. */
 const SHRINK_MS = 10_000;
-/** The SQLSTATEs of lost connections, of too many, of a server that stops or starts, and of a read-only one, as in a failover. */
-const OUTAGE_CODES = /^(?:08|53300|57P0[1-35]|25P03|25006)/;
+/**
+ * The SQLSTATEs of lost connections, of too many, of a server that stops or starts, of a read-only one, as in a failover, and of the
+ * server's own timeouts.
+ */
+const OUTAGE_CODES = /^(?:08|53300|57P0[1-35]|25006|25P03|57014|55P03)/;
 /** The timeout frees the locks of a node that freezes before it commits. */
 const BEGIN = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = ${RESPONSE_TIMEOUT_MS}`;
 

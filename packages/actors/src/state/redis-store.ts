@@ -14,7 +14,7 @@ import {
 	RESPONSE_TIMEOUT_MS,
 	unreachable,
 } from "@skein/kernel/database-client";
-import { markAsOutage } from "./mark-as-outage.js";
+import { markAsFull, markAsOutage } from "./error-marks.js";
 
 /** The subset of `redis` that is used. */
 interface Client {
@@ -75,8 +75,13 @@ const isFromReplica = (error: unknown): boolean =>
 	error instanceof Error && /\b(?:READONLY|MASTERDOWN) /.test(error.message);
 
 /** The errors of the server begin with a code. All others come from the connection. */
-const isOutage = (error: unknown): boolean =>
-	isFromReplica(error) || (error instanceof Error && /^(?:LOADING |BUSY |(?![A-Z]{3,} ))/.test(error.message));
+const OUTAGE = /^(?:LOADING |BUSY |(?![A-Z]{3,} ))|\b(?:MISCONF|NOREPLICAS) /;
+
+function markTemporary(error: unknown): unknown {
+	if (!(error instanceof Error)) return error;
+	if (/\bOOM /.test(error.message)) return markAsFull(error);
+	return isFromReplica(error) || OUTAGE.test(error.message) ? markAsOutage(error) : error;
+}
 
 /** A cluster with one shard never redirects, and works like a single server. */
 const isFromCluster = (error: unknown): boolean =>
@@ -142,7 +147,7 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 			return await withinTimeout(client, client.sendCommand(args, COMMAND_OPTIONS));
 		} catch (error) {
 			if (isFromCluster(error)) throw unsupportedCluster(address, error);
-			if (isRetry || !isFromReplica(error)) throw isOutage(error) ? markAsOutage(error) : error;
+			if (isRetry || !isFromReplica(error)) throw markTemporary(error);
 			if (opened === used) {
 				opened = connect();
 				// The other commands in flight still get their responses, or their errors.

@@ -3,6 +3,7 @@
 import type { StateStore, StoredState } from "@skein/kernel";
 import { distributed } from "@skein/registry";
 import { currentCaller, currentService, type NodeService } from "@skein/runtime/seam";
+import { markAsFull } from "./error-marks.js";
 
 interface HasStore extends NodeService {
 	store(): Promise<StateStore>;
@@ -45,8 +46,6 @@ export const deleteState = distributed(
 /** The codes of the operating system, and that of PostgreSQL. The SQLite store reports a full disk as unreachable. */
 const FULL_DISK: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT", "53100"]);
 
-/** Programs may check the error's code, so it only gets a hidden field, which the gateway reads. */
 function markFullDisk(error: unknown): never {
-	if (FULL_DISK.has(Object(error).code)) Reflect.defineProperty(error as object, "isActorStoreFull", { value: true });
-	throw error;
+	throw FULL_DISK.has(Object(error).code) ? markAsFull(error) : error;
 }
