@@ -11,3 +11,14 @@ it("gives a call the error of a module that its server cannot load, and tries ag
 	expect(loader.get(0)).toMatchObject({ code: "SKEIN_FUNCTION_LOAD", message: expect.stringContaining("typo") });
 	expect(loader.get(0)).toBeUndefined();
 });
+
+it("names each function of a module that cannot be imported in its own error", async () => {
+	const module = "data:text/javascript,throw new Error('typo')";
+	const loader = new FunctionLoader({} as ChannelOpening);
+	for (const [index, id] of ["loader/first", "loader/second"].entries()) {
+		loader.define({ index, id, module });
+		await loader.load(index);
+		const message = `${id}: importing ${module} failed: typo`;
+		expect(loader.get(index)).toMatchObject({ code: "SKEIN_FUNCTION_LOAD", message, cause: { message: "typo" } });
+	}
+});

@@ -19,6 +19,12 @@ interface ModuleServer {
 	isLoaded(url: string): boolean;
 }
 
+interface ImportFailure {
+	/** The module of the function, or of one of its classes. */
+	readonly module: string;
+	readonly cause: unknown;
+}
+
 export class FunctionLoader {
 	readonly #sources: FunctionSource[] = [];
 	readonly #loaded: (Loaded | undefined)[] = [];
@@ -31,7 +37,7 @@ export class FunctionLoader {
 	 * Why modules could not be imported. Node remembers a failed module and every module that was being loaded with it,
 	 * so only another thread can import it again.
 	 */
-	readonly #failed = new Map<string, SkeinError>();
+	readonly #failed = new Map<string, ImportFailure>();
 	/** The functions whose modules were edited, and then failed to load. */
 	readonly #outdated = new WeakSet<RegisteredFunction>();
 
@@ -68,7 +74,7 @@ export class FunctionLoader {
 
 	async #find(source: FunctionSource): Promise<Loaded> {
 		const failure = this.#failed.get(source.module);
-		if (failure !== undefined) return failure;
+		if (failure !== undefined) return importError(source.id, failure);
 		const before = findFunctionById(source.id);
 		const isEdited = this.#isEdited(source);
 		const isLoaded = before !== undefined && !before.isElsewhere && this.#findCurrent(source) === before;
@@ -94,11 +100,9 @@ export class FunctionLoader {
 				nameFunctions();
 			}
 		} catch (cause) {
-			const text = `${source.id}: importing ${module} failed: ${errorMessage(cause)}`;
-			const error = new SkeinError("SKEIN_FUNCTION_LOAD", text, { cause });
-			if (!SERVED.test(source.module)) this.#failed.set(source.module, error);
+			if (!SERVED.test(source.module)) this.#failed.set(source.module, { module, cause });
 			if (isEdited && before !== undefined) this.#outdated.add(before);
-			return error;
+			return importError(source.id, { module, cause });
 		}
 		// If the module no longer declares the function, `get` must still have a result.
 		if (before !== undefined) this.#outdated.delete(before);
@@ -156,6 +160,9 @@ export class FunctionLoader {
 		await import(this.#opening.loader);
 	}
 }
+
+const importError = (id: string, { module, cause }: ImportFailure): SkeinError =>
+	new SkeinError("SKEIN_FUNCTION_LOAD", `${id}: importing ${module} failed: ${errorMessage(cause)}`, { cause });
 
 function unknown(id: string, module?: string): SkeinError {
 	const where = module === undefined ? "" : ` in ${module}`;
