@@ -28,6 +28,7 @@ import { ProgramTells } from "./call/program-tells.js";
 import type { Caller } from "./caller.js";
 import type { Engine } from "./engine/create-engine.js";
 import type { Environment } from "./engine/environment.js";
+import { nameNoItem } from "./map/map-errors.js";
 import { MapList } from "./map/progress-list.js";
 import type { Spawner } from "./spawner.js";
 import { givenTrace, traceCall } from "./trace/open-tracing.js";
@@ -117,6 +118,7 @@ export class RuntimeCaller implements Caller {
 
 	fail(error: Error): void {
 		this.#failure = error;
+		nameNoItem(error);
 		this.onThreadsChanged();
 		this.#alive.close();
 		for (const [call] of this.#takeEarly()) call.settleFailure({ kind: "unplaced", error });

@@ -1,6 +1,6 @@
-// Tests what remains of a runtime that cannot listen because its address is in use.
+// Tests what remains of a runtime that cannot start, and what its calls get.
 import { SkeinError, type Transport } from "@skein/kernel";
-import { type FunctionTable, realmFunctions } from "@skein/registry";
+import { type FunctionTable, realmFunctions, registerFunction } from "@skein/registry";
 import { createSeededRandom, createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { resolveConfig } from "../src/config/resolve-config.js";
@@ -52,4 +52,14 @@ it("a runtime whose address is in use says so, and closes its engine and those o
 	await expect(new Runtime(config, environment).ready).rejects.toBe(taken);
 	expect(pools.map(({ isClosed }) => isClosed)).toEqual([true, true]);
 	expect([listening.size, listeners]).toEqual([0, 0]);
+});
+
+it("the error of a failed start names no item of a map, because all calls share it", async () => {
+	const echo = (number: number): number => number;
+	registerFunction(echo, { id: "failed-start/echo" });
+	const invalid = new SkeinError("SKEIN_CONFIG_INVALID", "no such transport");
+	const runtime = new Runtime(Promise.reject(invalid));
+	await expect(runtime.spawnMap(echo, [1, 2])).rejects.toBe(invalid);
+	await expect(runtime.spawnFn(echo, 3)).rejects.toHaveProperty("message", "no such transport");
+	expect(invalid).not.toHaveProperty("itemIndex");
 });

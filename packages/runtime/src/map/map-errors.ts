@@ -5,6 +5,11 @@ import { SkeinError } from "@skein/kernel";
 /** A failure of the runtime may be the error of items of many maps. */
 const named = new WeakSet<Error>();
 
+/** For an error that all calls of a runtime get, and that says nothing about an item. */
+export function nameNoItem(error: unknown): void {
+	if (error instanceof Error) named.add(error);
+}
+
 /** Returns the item's own error, which now names its index. A value that cannot do so becomes the cause of another error. */
 export function nameItem(error: unknown, index: number, id: string): Error {
 	const where = `item ${index} of spawnMap(${id})`;
