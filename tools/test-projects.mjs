@@ -26,7 +26,7 @@ const SHARED = {
 };
 /** Tests of the main packages that start many threads or servers. `npm test` has no time for them. */
 const STARTS = [
-	"packages/pool/test/{ask-threads,failed-imports,thread-start}.test.ts",
+	"packages/pool/test/{ask-threads,failed-imports,thread-limit,thread-start}.test.ts",
 	"packages/actors/test/{database-stores,postgres-batches,store-limits}.test.ts",
 ];
 /** Node 20 has its SQLite from `libsql`. The end-to-end tests of workflows use that of Node 24. */

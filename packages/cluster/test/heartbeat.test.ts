@@ -1,8 +1,8 @@
 import { createServer, type Server } from "node:net";
 import { probeHeartbeat, startHeartbeat } from "@skein/cluster";
 import { type PeerLiveness, realClock } from "@skein/kernel";
-import { createVirtualClock } from "@skein/testkit";
-import { afterEach, describe, expect, it } from "vitest";
+import { createVirtualClock, limitThreads } from "@skein/testkit";
+import { afterEach, describe, expect, it, vi } from "vitest";
 
 const HOST = "127.0.0.1";
 const ends: (() => void)[] = [];
@@ -81,4 +81,11 @@ describe("a responder that is not a heartbeat thread", () => {
 		for (const end of ends.splice(0)) end();
 		expect(await ask(port)).toBe("gone");
 	});
+});
+
+it("a node whose heartbeat thread cannot start warns and continues", () => {
+	using _limit = limitThreads(0);
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	startHeartbeat({ host: HOST, instance: "one" }, () => undefined).close();
+	expect(warn.mock.calls).toEqual([[expect.stringMatching(/no heartbeat thread.*no more threads/), expect.anything()]]);
 });

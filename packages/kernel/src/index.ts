@@ -265,7 +265,7 @@ export { KeepAlive, keepAliveUntil, MAX_TIMER_MS, realClock, realDate, realRando
 export { announceConsumer, consumersStarted, RESERVE, type ReservedInput, reserveInput } from "./reserve-input.js";
 export { mayBeOpen, retryWhileOpen, retryWhileOpenSync } from "./retry-while-open.js";
 export { SchemeTable } from "./scheme-table.js";
-export { createLoopProbe, startServiceThread } from "./service-thread.js";
+export { createLoopProbe, describeThreadRefusal, startHeartbeatThread, startServiceThread } from "./service-thread.js";
 export { networkOf } from "./shared-file-systems.js";
 export {
 	errorMessage,

@@ -5,6 +5,7 @@
 import { type MessagePort, Worker } from "node:worker_threads";
 import { allowThreadOutput } from "./listeners.js";
 import { realClock } from "./real-world.js";
+import { warnOnce } from "./warn-once.js";
 
 /**
  * Starts a thread without the program's loaders, flags and environment variables, except those that silence warnings.
@@ -18,6 +19,35 @@ export function startServiceThread(
 ): Worker {
 	const worker = new Worker(module, { workerData, transferList, execArgv: warningFlags(), env: {}, name });
 	return worker.once("exit", allowThreadOutput());
+}
+
+/** Says why `new Worker` has thrown, if the system has refused the thread. Throws any other error. */
+export function describeThreadRefusal(error: unknown): string {
+	const { code, message } = error as NodeJS.ErrnoException;
+	if (code !== "ERR_WORKER_INIT_FAILED") throw error;
+	return `the system allows no more threads (${message}); check its limits of processes and memory`;
+}
+
+/**
+ * Starts a heartbeat thread, and responds to its probes of the main loop. It never keeps the process alive, and the node works without it.
+ * @returns a function that ends the thread
+ */
+export function startHeartbeatThread(
+	module: URL,
+	workerData: unknown,
+	onListening?: (port: number) => void,
+): () => void {
+	try {
+		const worker = startServiceThread(module, "skein-beat", workerData);
+		worker.on("message", (port?: number) => (port === undefined ? worker.postMessage(undefined) : onListening?.(port)));
+		worker.on("error", () => undefined).unref();
+		return () => void worker.terminate();
+	} catch (error) {
+		warnOnce(
+			`this node has no heartbeat thread, so it may count as lost while it is busy: ${describeThreadRefusal(error)}`,
+		);
+		return () => undefined;
+	}
 }
 
 const WARNING_FLAG = /(?<=^| )--(?:no[-_]warnings|no[-_]deprecation|disable[-_]warning[= ]\w+)\b/g;

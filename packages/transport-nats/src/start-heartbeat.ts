@@ -1,6 +1,6 @@
 /** Starts the thread that responds for a busy node on a NATS server of another machine. */
 
-import { startServiceThread } from "@skein/kernel";
+import { startHeartbeatThread } from "@skein/kernel";
 import type { NatsAddress } from "@skein/transport";
 import type { NatsOptions } from "./nats-options.js";
 
@@ -13,14 +13,10 @@ export interface HeartbeatOptions extends NatsOptions {
 }
 
 /**
- * The thread never keeps the process alive. If it cannot connect, the node works without it.
+ * The thread never keeps the process alive. If it cannot start or connect, the node works without it.
  * @returns a function that ends the thread
  */
 export function startHeartbeat({ address, shown, subject, credentials, nkey, tls }: HeartbeatOptions): () => void {
 	const workerData = { address, shown, subject, credentials, nkey, tls };
-	const worker = startServiceThread(new URL("./nats-heartbeat-thread.js", import.meta.url), "skein-beat", workerData);
-	worker.on("message", () => worker.postMessage(undefined));
-	worker.on("error", () => undefined);
-	worker.unref();
-	return () => void worker.terminate();
+	return startHeartbeatThread(new URL("./nats-heartbeat-thread.js", import.meta.url), workerData);
 }

@@ -1,7 +1,7 @@
 /** Starts the heartbeat thread of this node, and probes the heartbeat threads of other nodes. */
 
 import { createConnection } from "node:net";
-import { type Clock, type PeerLiveness, scheduleResponseTimeout, startServiceThread } from "@skein/kernel";
+import { type Clock, type PeerLiveness, scheduleResponseTimeout, startHeartbeatThread } from "@skein/kernel";
 import { MAX_HEARTBEAT_BYTES, readHeartbeat } from "./heartbeat-line.js";
 
 export interface HeartbeatOptions {
@@ -22,14 +22,7 @@ export interface Heartbeat {
  * @param onListening gets the port
  */
 export function startHeartbeat(heartbeat: HeartbeatOptions, onListening: (port: number) => void): Heartbeat {
-	const worker = startServiceThread(new URL("./heartbeat-thread.js", import.meta.url), "skein-beat", heartbeat);
-	worker.on("message", (port: number | undefined) => {
-		if (port === undefined) worker.postMessage(undefined);
-		else onListening(port);
-	});
-	worker.on("error", () => undefined);
-	worker.unref();
-	return { close: () => void worker.terminate() };
+	return { close: startHeartbeatThread(new URL("./heartbeat-thread.js", import.meta.url), heartbeat, onListening) };
 }
 
 /** The milliseconds that a response may take. The thread waits a quarter of that for its main loop. */

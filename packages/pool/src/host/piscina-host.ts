@@ -1,42 +1,40 @@
 /**
- * Runs the worker threads with piscina, which manages their number, their limits and their replacement. It knows
- * nothing about calls.
+ * Runs the worker threads with piscina, and replaces those that end. It knows nothing about calls.
  *
  * Piscina starts a thread and gives it one short task, "open your channel", together with a port. After that the channel
- * talks to the thread directly, and piscina sees an idle thread, so the thread never keeps the process alive. Piscina
- * replaces a thread that ends, and the new thread gets a new channel.
+ * talks to the thread directly, and piscina sees an idle thread, so the thread never keeps the process alive.
  *
  * H1  every thread has exactly one channel. `onClosed` is called once for each channel, after its last message.
- * H2  if several threads in a row die before they have opened a channel, no more are started, and the last cause is
- *     reported.
+ * H2  if a thread fails to start several times in a row, the last cause is reported. If no other is left, the owner closes the host.
  * H3  besides the `threads` that take calls, there are at most twice as many that only finish the calls that they run, or
  *     hold state. As many again may be about to end, or may be held by native code.
+ * H4  otherwise the missing thread is started again with exponential backoff.
  */
-import { createRequire } from "node:module";
-import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
 import {
 	allowThreadOutput,
+	backoff,
 	endThreads,
 	errorMessage,
-	findCompileCache,
 	platform,
 	realClock,
 	wait,
+	warnOnce,
 } from "@skein/kernel";
 import type { Piscina } from "piscina";
-import { connectHostPort, deliverToHostPort } from "../bun-port.js";
+import { connectHostPort } from "../bun-port.js";
 import { type ChannelOpening, LEAVES } from "../channel-messages.js";
 import { serveInput } from "./serve-input.js";
+import { createThreadStarter } from "./start-piscina.js";
 import { ThreadDisposal } from "./thread-disposal.js";
 import type { HostedChannel, ProgramArgs, ThreadHost, ThreadHostOptions, ThreadHostOwner } from "./thread-host.js";
-import { describeProcess, withWorkerOptions } from "./worker-options.js";
+import { describeProcess } from "./worker-options.js";
 
 /** How long `close` waits for terminated threads. Native code may hold one for any time. */
 const CLOSE_TIMEOUT_MS = 2_000;
-
-/** Piscina shows this property of a task to the load balancer. */
-const QUEUE_OPTIONS = Symbol.for("Piscina.queueOptions");
+/** After this many failed starts in a row, the next ones are delayed. */
+const MAX_QUICK_STARTS = 3;
+const [MIN_DELAY_MS, MAX_DELAY_MS] = [1_000, 60_000];
 
 const outputLocks = new Int32Array(new SharedArrayBuffer(8));
 
@@ -75,60 +73,55 @@ function startThreads<L extends HostedChannel>(
 	{ args, needsLoader, commands }: ProgramArgs,
 ): ThreadHost {
 	const loader = needsLoader === true ? { loaderActive: true, built: undefined } : {};
-	const opened = new WeakSet<Worker>();
-	const openedIds = new Set<number>();
-	let failures = 0;
-	let lastError: Error | undefined;
+	const startThread = createThreadStarter(options, args);
+	/** One for each thread. */
+	const running = new Set<Piscina>();
 	let closing = false;
+	/** Until then, a thread that can continue is not replaced, because the system has just refused one. */
+	let refusedUntil = 0;
 	/** Channels whose threads were already replaced. */
 	const replaced = new Set<HostedChannel>();
 	const disposals = new Map<HostedChannel, ThreadDisposal>();
-	/** The tasks of piscina that wait for a thread. */
-	const queued = new Set<AbortController>();
-	const piscina = startPiscina(args, {
-		filename: fileURLToPath(new URL("../thread/start-thread.cjs", import.meta.url)),
-		// A thread may load the loader before its channel opens, and the loader needs these values, too.
-		workerData: {
-			entry: options.entry.href,
-			slicedEntry: options.opening.slicedEntry,
-			compileCache: findCompileCache(),
-		},
-		name: "openWorkerChannel",
-		minThreads: options.threads,
-		maxThreads: options.threads,
-		idleTimeout: Number.POSITIVE_INFINITY,
-		atomics: "disabled",
-		recordTiming: false,
-		...(options.resourceLimits === undefined ? {} : { resourceLimits: options.resourceLimits }),
-		loadBalancer: (task, workers) => {
-			const fresh = workers.find((worker) => worker.id > 0 && !openedIds.has(worker.id));
-			if (fresh === undefined) return null;
-			openedIds.add(fresh.id);
-			queued.delete(Reflect.get(task, QUEUE_OPTIONS));
-			return fresh;
-		},
-	});
-	// Piscina reports here when a thread dies without a piscina task. The channel's own exit listener handles it.
-	piscina.on("error", (error: Error) => {
-		lastError = error;
-	});
-	piscina.on("message", deliverToHostPort);
-	// Piscina does not replace a thread that dies before it is ready, and would leave its task in the queue forever.
-	const failOrphans = (): void => {
-		if (closing || piscina.threads.length >= piscina.options.maxThreads) return;
-		const starting = piscina.threads.filter(({ threadId }) => !openedIds.has(threadId));
-		for (const task of [...queued].slice(starting.length))
-			task.abort(lastError ?? new Error("the thread exited while starting"));
-	};
-	piscina.on("workerDestroy", () => queueMicrotask(failOrphans));
 
-	const openWorkerChannel = (): void => {
+	/** @param failures how many starts of this thread have failed in a row */
+	const start = (failures: number): void => {
+		if (closing) return;
+		const piscina = startThread();
+		// At the first start, the owner does not have this host yet.
+		if (piscina instanceof Error) queueMicrotask(() => restart(failures + 1, piscina));
+		else openWorkerChannel(piscina, failures);
+	};
+
+	const restart = (failures: number, cause: Error): void => {
+		if (failures < MAX_QUICK_STARTS) start(failures);
+		else if (!closing) restartLater(failures, cause);
+	};
+
+	const restartLater = (failures: number, cause: Error): void => {
+		owner.onFailed(cause);
+		if (closing) return;
+		const message = `this node runs with fewer threads until another one can start: ${cause.message}`;
+		// The first time, the other threads may be about to fail, too, and then the calls report the cause.
+		if (failures > MAX_QUICK_STARTS) warnOnce(message, "SKEIN_TASK_LOST");
+		realClock.schedule(backoff(failures - MAX_QUICK_STARTS, MIN_DELAY_MS, MAX_DELAY_MS), () => start(failures));
+	};
+
+	const openWorkerChannel = (piscina: Piscina, failures: number): void => {
+		running.add(piscina);
+		piscina.once("workerDestroy", () => running.delete(piscina));
+		let lastError: Error | undefined;
+		// Piscina reports here when its thread dies after the task.
+		piscina.on("error", (error: Error) => {
+			lastError = error;
+		});
 		const channel = owner.createChannel();
 		const disposal = new ThreadDisposal(channel, options.exitCode);
 		disposals.set(channel, disposal);
 		// This comes second, so that at the exit of the process a thread disposes of its values before it is stopped.
 		channel.guard.open();
 		const releaseOutput = allowThreadOutput();
+		// A call may end the thread before piscina has read its response. That is no failure to start.
+		const isOpen = new Int32Array(new SharedArrayBuffer(4));
 		const ended = (cause: Error): void => {
 			releaseOutput();
 			disposal.close();
@@ -136,10 +129,7 @@ function startThreads<L extends HostedChannel>(
 			channel.guard.close();
 			channel.poll();
 			owner.onClosed(channel, cause);
-			if (closing) return;
-			if (replaced.delete(channel)) piscina.options.maxThreads -= 1;
-			else if (failures < options.threads * 3) openWorkerChannel();
-			else owner.onFailed(cause);
+			if (!replaced.delete(channel)) restart(Atomics.load(isOpen, 0) === 1 ? 0 : failures + 1, cause);
 		};
 		const surroundings = describeProcess();
 		const { exitCode } = options;
@@ -155,31 +145,20 @@ function startThreads<L extends HostedChannel>(
 			disposal: disposal.end,
 		};
 		const transferList = [opening.port, disposal.end.port, ...(program === undefined ? [] : [program.input])];
-		const task = new AbortController();
-		queued.add(task);
-		// A call may end the thread before piscina has read its response. That is no failure to start.
-		const isOpen = new Int32Array(new SharedArrayBuffer(4));
-		piscina.run({ ...opening, isOpen, [QUEUE_OPTIONS]: task }, { transferList, signal: task.signal }).then(
+		piscina.run({ ...opening, isOpen }, { transferList }).then(
 			(threadId: number) => {
-				failures = 0;
-				watch(threadId, channel, ended);
+				const [worker] = piscina.threads;
+				if (worker?.threadId === threadId) watch(worker, channel, ended);
+				else ended(lastError ?? new Error(`thread ${threadId} exited immediately after starting`));
 			},
 			(error: Error) => {
-				failures = Atomics.load(isOpen, 0) === 1 ? 0 : failures + 1;
-				queued.delete(task);
 				const code = /^worker exited with code: (\d+)$/.exec(errorMessage(error))?.[1];
-				ended(task.signal.reason ?? (code === undefined ? error : exitError(code)));
+				ended(code === undefined ? error : exitError(code));
 			},
 		);
 	};
 
-	const watch = (threadId: number, channel: L, ended: (cause: Error) => void): void => {
-		const worker = piscina.threads.find((thread) => thread.threadId === threadId);
-		if (worker === undefined || opened.has(worker)) {
-			ended(lastError ?? new Error(`thread ${threadId} exited immediately after starting`));
-			return;
-		}
-		opened.add(worker);
+	const watch = (worker: Worker, channel: L, ended: (cause: Error) => void): void => {
 		channel.worker = worker;
 		connectHostPort(channel.ends, worker);
 		if (channel.isKilled) channel.kill();
@@ -190,23 +169,25 @@ function startThreads<L extends HostedChannel>(
 		worker.once("error", (error: Error) => {
 			cause = error;
 		});
-		worker.once("exit", (code: number) => {
-			openedIds.delete(threadId);
-			ended(cause ?? exitError(code));
-		});
+		worker.once("exit", (code: number) => ended(cause ?? exitError(code)));
 	};
 
-	for (let i = 0; i < options.threads; i += 1) openWorkerChannel();
+	for (let i = 0; i < options.threads; i += 1) start(0);
 
 	return {
 		get threads() {
-			return piscina.threads.length;
+			return running.size;
 		},
 		replace(channel, isEnding) {
 			if (closing || replaced.size >= (isEnding ? 4 : 2) * options.threads) return false;
+			if (refusedUntil > realClock.now()) return false;
+			const piscina = startThread();
+			if (piscina instanceof Error) {
+				refusedUntil = realClock.now() + MIN_DELAY_MS;
+				return false;
+			}
 			replaced.add(channel);
-			piscina.options.maxThreads += 1;
-			openWorkerChannel();
+			openWorkerChannel(piscina, 0);
 			return true;
 		},
 		retire(channel, kill) {
@@ -224,18 +205,8 @@ function startThreads<L extends HostedChannel>(
 			await Promise.all([...disposals.keys()].map(({ guard }) => new Promise<void>((resolve) => guard.stop(resolve))));
 			// Bun 1.3 crashes when a thread is terminated. Idle threads do not keep the process alive.
 			if (platform.isBun) return;
-			await Promise.race([endThreads(() => piscina.destroy()), wait(realClock, CLOSE_TIMEOUT_MS)]);
+			const destroy = (): Promise<unknown> => Promise.all([...running].map((piscina) => piscina.destroy()));
+			await Promise.race([endThreads(destroy), wait(realClock, CLOSE_TIMEOUT_MS)]);
 		},
 	};
 }
-
-/**
- * Loading piscina takes nearly as long as loading all the rest of the runtime, and many programs start no threads, or
- * start them later.
- */
-function startPiscina(args: readonly string[], options: PiscinaOptions): Piscina {
-	const { Piscina } = createRequire(import.meta.url)("piscina") as typeof import("piscina");
-	return withWorkerOptions(args, options.resourceLimits, (worker) => new Piscina({ ...options, ...worker }));
-}
-
-type PiscinaOptions = NonNullable<ConstructorParameters<typeof Piscina>[0]>;

@@ -35,7 +35,7 @@ export interface RecyclerOwner<L> {
 	channels(): readonly L[];
 	/** The maximum number of tasks in flight in one thread. */
 	readonly tasks: number;
-	/** Returns false if too many replaced threads still run. */
+	/** Returns false if no other thread can start now. */
 	replace(channel: L): boolean;
 }
 

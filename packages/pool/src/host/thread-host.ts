@@ -48,7 +48,7 @@ export interface ThreadHostOwner<L extends HostedChannel> {
 	onClosed(channel: L, cause: Error): void;
 	/** Another thread should replace this one. */
 	onLeaves(channel: L): void;
-	/** No thread can be started. */
+	/** A thread cannot be started. */
 	onFailed(cause: Error): void;
 }
 
@@ -56,7 +56,7 @@ export interface ThreadHost {
 	readonly threads: number;
 	/**
 	 * Starts a thread that replaces the channel's thread, which continues until it is ended. Returns false if too many
-	 * replaced threads still run.
+	 * replaced threads still run, or the system refuses another thread.
 	 * @param isEnding true if the old thread is about to end
 	 */
 	replace(channel: HostedChannel, isEnding: boolean): boolean;

@@ -20,12 +20,11 @@ const entry: Promise<{ openWorkerChannel(opening: unknown): number }> = import(w
 entry.then(
 	// Otherwise Node stores the code only when the thread ends, and threads that start until then could not use it.
 	() => flushCompileCache?.(),
-	// The error is reported when the channel is opened. If a thread ends before it says that it is ready, piscina does not
-	// replace it.
+	// The error is reported when the channel is opened.
 	() => undefined,
 );
 
-/** A thread that cannot open its channel ends, whatever the reason, because piscina replaces only threads that end. */
+/** A thread that cannot open its channel ends, whatever the reason, because another one takes its place. */
 exports.openWorkerChannel = async (opening: { readonly isOpen: Int32Array }): Promise<number> => {
 	try {
 		const threadId = (await entry).openWorkerChannel(opening);
