@@ -6,7 +6,8 @@
  */
 import { getEnvironmentData, isMainThread, parentPort, setEnvironmentData, type Worker } from "node:worker_threads";
 import { realClock } from "./real-world.js";
-import { startServiceThread } from "./service-thread.js";
+import { describeThreadRefusal, startServiceThread } from "./service-thread.js";
+import { SkeinError } from "./skein-error.js";
 import { nextTurn } from "./turns.js";
 
 /** How long a statement waits for another process that writes. */
@@ -30,12 +31,20 @@ const threads = new Map<Worker, { readonly words: Int32Array; readonly flush: ((
 /**
  * Starts a service thread that uses `openSqlite`. It must get its messages with `receiveRequests`.
  * @param flush is called at the exit, to send the last requests
+ * @throws SKEIN_TRANSPORT_UNREACHABLE
  */
 export function startSqliteThread(module: URL, name: string, workerData: unknown, flush?: () => void): Worker {
 	const words = new Int32Array(new SharedArrayBuffer(8));
 	setEnvironmentData(EXIT, words);
-	const worker = startServiceThread(module, name, workerData);
-	setEnvironmentData(EXIT, undefined as never);
+	let worker: Worker;
+	try {
+		worker = startServiceThread(module, name, workerData);
+	} catch (cause) {
+		const message = `the thread of an SQLite store cannot start: ${describeThreadRefusal(cause)}`;
+		throw new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { cause });
+	} finally {
+		setEnvironmentData(EXIT, undefined as never);
+	}
 	if (threads.size === 0) process.on("exit", stopThreads);
 	threads.set(worker, { words, flush });
 	return worker.once("exit", () => {

@@ -77,8 +77,11 @@ class DirectoryLink implements SqlLink {
 	}
 
 	/** Starts the thread, also after an earlier one has ended. */
-	open(): Promise<Worker> {
-		this.#opening ??= this.#start();
+	async open(): Promise<Worker> {
+		// If the system refuses the thread, nothing is assigned, and the next request tries again.
+		this.#opening ??= this.#connect(
+			startSqliteThread(new URL("./store-thread.js", import.meta.url), "skein-durable", this.#options),
+		);
 		return this.#opening;
 	}
 
@@ -105,8 +108,7 @@ class DirectoryLink implements SqlLink {
 		});
 	}
 
-	async #start(): Promise<Worker> {
-		const worker = startSqliteThread(new URL("./store-thread.js", import.meta.url), "skein-durable", this.#options);
+	async #connect(worker: Worker): Promise<Worker> {
 		warnOfLostLog(worker, this.#options.directory);
 		let fault: unknown = "it was closed";
 		worker.on("error", (error) => {
