@@ -35,7 +35,6 @@ export class SimulatedThreads {
 		this.#owner = owner as unknown as ThreadHostOwner<HostedChannel>;
 		for (let i = 0; i < options.threads; i += 1) this.#start();
 		return {
-			threads: options.threads,
 			replace: () => false,
 			retire: (_channel, kill) => kill(),
 			close: async () => {

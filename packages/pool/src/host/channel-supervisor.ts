@@ -11,6 +11,7 @@ import { createThreadHost } from "./piscina-host.js";
 import type { QueuedCalls } from "./queued-calls.js";
 import { NO_QUOTA, type RecycleLimits, Recycler } from "./recycler.js";
 import { createOwnThread, type ThreadHost, type ThreadHostOptions, type ThreadHostOwner } from "./thread-host.js";
+import { ThreadRefusals } from "./thread-refusals.js";
 import { WarmUp } from "./warm-up.js";
 import type { WorkerChannel } from "./worker-channel.js";
 
@@ -48,6 +49,7 @@ export class ChannelSupervisor {
 	readonly recycler: Recycler<WorkerChannel> | undefined;
 	readonly #options: SupervisorOptions;
 	readonly #pool: SupervisedPool;
+	readonly #refusals = new ThreadRefusals();
 	#messagesOfClosed = 0;
 	#isClosing = false;
 
@@ -81,13 +83,14 @@ export class ChannelSupervisor {
 
 	start(): void {
 		const owner: ThreadHostOwner<WorkerChannel> = {
+			refusals: this.#refusals,
 			createChannel: () => this.#open(),
 			onLeaves: (channel) => {
 				this.warmUp.onUncaughtError(channel, this.#pool.completed());
 				this.replace(channel);
 			},
 			onClosed: (channel, cause) => this.#onClosed(channel, cause),
-			onFailed: (cause) => this.#onFailed(cause),
+			onFailed: (cause, hasReplaced = false) => this.#onFailed(cause, hasReplaced),
 		};
 		const { opening, recycle } = this.#options;
 		const options = { ...this.#options, opening: { ...opening, maxMemory: recycle?.memory } };
@@ -212,13 +215,18 @@ export class ChannelSupervisor {
 		this.#pool.pumpSoon();
 	}
 
-	#onFailed(cause: Error): void {
-		if (this.#pool.queued.channels.length > 0) return;
+	#onFailed(cause: Error, hasReplaced: boolean): void {
+		const { calls, queued } = this.#pool;
+		if (queued.channels.length > 0) return;
 		const error = new SkeinError("SKEIN_TASK_LOST", `could not start a worker thread: ${cause.message}`, { cause });
-		void this.host?.close();
-		this.host = undefined;
+		if (!hasReplaced) {
+			void this.host?.close();
+			this.host = undefined;
+		}
 		this.warmUp.fail(error);
-		this.#pool.calls.failAll(error);
+		const hasThread = (call: PoolCall): boolean =>
+			call.phase !== "queued" || this.all().some((channel) => queued.keyed.isIn(channel, call));
+		calls.failAll(error, (call) => !hasReplaced || !hasThread(call));
 	}
 }
 

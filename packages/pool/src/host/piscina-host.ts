@@ -5,7 +5,8 @@
  * talks to the thread directly, and piscina sees an idle thread, so the thread never keeps the process alive.
  *
  * H1  every thread has exactly one channel. `onClosed` is called once for each channel, after its last message.
- * H2  if a thread fails to start several times in a row, the last cause is reported. If no other is left, the owner closes the host.
+ * H2  if a thread fails to start several times in a row, the last cause is reported. If no other is left, not even a
+ *     replaced one, the owner closes the host.
  * H3  besides the `threads` that take calls, there are at most twice as many that only finish the calls that they run, or
  *     hold state. As many again may be about to end, or may be held by native code.
  * H4  otherwise the missing thread is started again with exponential backoff.
@@ -28,13 +29,14 @@ import { serveInput } from "./serve-input.js";
 import { createThreadStarter } from "./start-piscina.js";
 import { ThreadDisposal } from "./thread-disposal.js";
 import type { HostedChannel, ProgramArgs, ThreadHost, ThreadHostOptions, ThreadHostOwner } from "./thread-host.js";
+import { MAX_START_DELAY_MS } from "./thread-refusals.js";
 import { describeProcess } from "./worker-options.js";
 
 /** How long `close` waits for terminated threads. Native code may hold one for any time. */
 const CLOSE_TIMEOUT_MS = 2_000;
 /** After this many failed starts in a row, the next ones are delayed. */
 const MAX_QUICK_STARTS = 3;
-const [MIN_DELAY_MS, MAX_DELAY_MS] = [1_000, 60_000];
+const MIN_DELAY_MS = 1_000;
 
 const outputLocks = new Int32Array(new SharedArrayBuffer(8));
 
@@ -53,9 +55,6 @@ export function createThreadHost<L extends HostedChannel>(
 		})
 		.catch(owner.onFailed);
 	return {
-		get threads() {
-			return host?.threads ?? 0;
-		},
 		replace: (channel, isEnding) => host!.replace(channel, isEnding),
 		retire: (channel, kill) => host!.retire(channel, kill),
 		async close() {
@@ -77,8 +76,6 @@ function startThreads<L extends HostedChannel>(
 	/** One for each thread. */
 	const running = new Set<Piscina>();
 	let closing = false;
-	/** Until then, a thread that can continue is not replaced, because the system has just refused one. */
-	let refusedUntil = 0;
 	/** Channels whose threads were already replaced. */
 	const replaced = new Set<HostedChannel>();
 	const disposals = new Map<HostedChannel, ThreadDisposal>();
@@ -86,7 +83,7 @@ function startThreads<L extends HostedChannel>(
 	/** @param failures how many starts of this thread have failed in a row */
 	const start = (failures: number): void => {
 		if (closing) return;
-		const piscina = startThread();
+		const piscina = owner.refusals.attempt(startThread);
 		// At the first start, the owner does not have this host yet.
 		if (piscina instanceof Error) queueMicrotask(() => restart(failures + 1, piscina));
 		else openWorkerChannel(piscina, failures);
@@ -98,12 +95,22 @@ function startThreads<L extends HostedChannel>(
 	};
 
 	const restartLater = (failures: number, cause: Error): void => {
-		owner.onFailed(cause);
+		owner.onFailed(
+			cause,
+			[...replaced].some(({ isKilled }) => !isKilled),
+		);
 		if (closing) return;
 		const message = `this node runs with fewer threads until another one can start: ${cause.message}`;
 		// The first time, the other threads may be about to fail, too, and then the calls report the cause.
 		if (failures > MAX_QUICK_STARTS) warnOnce(message, "SKEIN_TASK_LOST");
-		realClock.schedule(backoff(failures - MAX_QUICK_STARTS, MIN_DELAY_MS, MAX_DELAY_MS), () => start(failures));
+		realClock.schedule(backoff(failures - MAX_QUICK_STARTS, MIN_DELAY_MS, MAX_START_DELAY_MS), () => start(failures));
+	};
+
+	/** A killed thread that has no replacement gets one when it exits, but native code may prevent that for any time. */
+	const replaceIfHeld = (channel: HostedChannel): void => {
+		if (!channel.isKilled || !disposals.has(channel) || replaced.has(channel)) return;
+		replaced.add(channel);
+		start(0);
 	};
 
 	const openWorkerChannel = (piscina: Piscina, failures: number): void => {
@@ -123,6 +130,7 @@ function startThreads<L extends HostedChannel>(
 		// A call may end the thread before piscina has read its response. That is no failure to start.
 		const isOpen = new Int32Array(new SharedArrayBuffer(4));
 		const ended = (cause: Error): void => {
+			owner.refusals.onExit();
 			releaseOutput();
 			disposal.close();
 			disposals.delete(channel);
@@ -175,15 +183,12 @@ function startThreads<L extends HostedChannel>(
 	for (let i = 0; i < options.threads; i += 1) start(0);
 
 	return {
-		get threads() {
-			return running.size;
-		},
 		replace(channel, isEnding) {
 			if (closing || replaced.size >= (isEnding ? 4 : 2) * options.threads) return false;
-			if (refusedUntil > realClock.now()) return false;
-			const piscina = startThread();
+			const piscina = owner.refusals.attempt(startThread);
 			if (piscina instanceof Error) {
-				refusedUntil = realClock.now() + MIN_DELAY_MS;
+				warnOnce(`this node cannot replace a worker thread yet: ${piscina.message}`, "SKEIN_TASK_LOST");
+				if (isEnding) realClock.schedule(MIN_DELAY_MS, () => replaceIfHeld(channel));
 				return false;
 			}
 			replaced.add(channel);

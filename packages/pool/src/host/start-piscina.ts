@@ -4,14 +4,14 @@
  */
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
-import { describeThreadRefusal, findCompileCache } from "@skein/kernel";
+import { findCompileCache } from "@skein/kernel";
 import type { Piscina } from "piscina";
 import { deliverToHostPort } from "../bun-port.js";
 import type { ThreadHostOptions } from "./thread-host.js";
 import { type WorkerOptions, withWorkerOptions } from "./worker-options.js";
 
-/** Returns a function that starts a thread. That returns an error if the system refuses the thread. */
-export function createThreadStarter(options: ThreadHostOptions, args: readonly string[]): () => Piscina | Error {
+/** Returns a function that starts a thread. */
+export function createThreadStarter(options: ThreadHostOptions, args: readonly string[]): () => Piscina {
 	// Loading piscina takes nearly as long as loading all the rest of the runtime, and many programs start no threads.
 	const { Piscina } = createRequire(import.meta.url)("piscina") as typeof import("piscina");
 	// A thread may load the loader before its channel opens, and the loader needs these values, too.
@@ -39,11 +39,5 @@ export function createThreadStarter(options: ThreadHostOptions, args: readonly s
 		piscina.options.minThreads = 0;
 		return piscina.on("message", deliverToHostPort);
 	};
-	return () => {
-		try {
-			return accepted === undefined ? withWorkerOptions(args, options.resourceLimits, start) : start(accepted);
-		} catch (cause) {
-			return new Error(describeThreadRefusal(cause), { cause });
-		}
-	};
+	return () => (accepted === undefined ? withWorkerOptions(args, options.resourceLimits, start) : start(accepted));
 }

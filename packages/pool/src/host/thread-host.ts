@@ -3,6 +3,7 @@ import type { Worker } from "node:worker_threads";
 import type { ChannelEnds, ChannelOpening, OpenHere, ProgramEnd } from "../channel-messages.js";
 import type { RequireGuard } from "../require-guard.js";
 import { LocalValues } from "../thread/local-values.js";
+import type { ThreadRefusals } from "./thread-refusals.js";
 
 export interface ThreadHostOptions {
 	readonly threads: number;
@@ -43,17 +44,21 @@ export interface HostedChannel {
 }
 
 export interface ThreadHostOwner<L extends HostedChannel> {
+	/** They outlast a host that has failed. */
+	readonly refusals: ThreadRefusals;
 	createChannel(): L;
 	/** The thread has ended because of `cause`, and nothing more will come from it. */
 	onClosed(channel: L, cause: Error): void;
 	/** Another thread should replace this one. */
 	onLeaves(channel: L): void;
-	/** A thread cannot be started. */
-	onFailed(cause: Error): void;
+	/**
+	 * A thread cannot be started.
+	 * @param hasReplaced true if replaced threads still run tasks or hold state
+	 */
+	onFailed(cause: Error, hasReplaced?: boolean): void;
 }
 
 export interface ThreadHost {
-	readonly threads: number;
 	/**
 	 * Starts a thread that replaces the channel's thread, which continues until it is ended. Returns false if too many
 	 * replaced threads still run, or the system refuses another thread.
@@ -86,7 +91,6 @@ export function createOwnThread<L extends HostedChannel>(
 		},
 	);
 	return {
-		threads: 1,
 		replace: () => false,
 		retire: (_channel, kill) => kill(),
 		async close() {
