@@ -1,5 +1,5 @@
 # A node that offers the functions of your program. Put this file and `.dockerignore` beside its package.json.
-FROM node:24-slim
+FROM node:26-slim
 WORKDIR /app
 ENV NODE_ENV=production
 # Skein may be installed from a file, such as skein-<version>.tgz.

@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 import { npmCommand } from "./npm-command.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
-const VERSIONS = ["20", "22", "24", "26"];
+const VERSIONS = ["26"];
 const PROGRAM = `import { createRuntime, distributed, spawnFn, spawnStream } from "skein";
 export const add = distributed({ id: "app/add", module: import.meta.url }, (a, b) => a + b);
 export const count = distributed({ id: "app/count", module: import.meta.url }, function* () { yield 2; });

@@ -4,14 +4,11 @@
  *
  * - `quick`: `npm test` runs it. `npm run test:all` runs the others, too.
  * - `release`: only `npm run test:release` runs it, each night and before a release, so that CI ends within 45 minutes.
- * - `node`: where `npm run test:all` runs it: on the Node that started the command ("own", which is 20 in CI), or on
- *   "both". The default is Node 24, whose processes start fastest. Node's versions differ most in how they load
- *   modules and in SQLite, so the projects about these also run on the own Node.
  * - `last`: its files start after those of other projects. They are many and short, so no worker is idle at the end.
  * - `shared`: a worker runs several of its files in one process, because a new process costs more than most of these files.
  *   They must pass in any order. One that mocks modules or leaves global state behind goes into `test/isolated`.
  *
- * @typedef {{ name: string, include: string[], exclude?: string[], quick?: true, node?: "own" | "both", last?: true, shared?: boolean, release?: true }} TestProject
+ * @typedef {{ name: string, include: string[], exclude?: string[], quick?: true, last?: true, shared?: boolean, release?: true }} TestProject
  */
 
 /** Tests of one package that start servers or compilers, or try thousands of orders or inputs. */
@@ -29,8 +26,6 @@ const STARTS = [
 	"packages/pool/test/{ask-threads,failed-imports,thread-limit,thread-start}.test.ts",
 	"packages/actors/test/{database-stores,postgres-batches,store-limits}.test.ts",
 ];
-/** Node 20 has its SQLite from `libsql`. The end-to-end tests of workflows use that of Node 24. */
-const LIBSQL = "packages/durable/test/slow/directory-conformance.test.ts";
 /** Tests of the further parts, of simulated clusters and of networks. `npm test` proves these only end to end, to save time. */
 const FURTHER = [
 	"packages/{channels,files,gateway,mesh,objects,process,skein,telemetry,testkit}/test/**/*.test.ts",
@@ -39,10 +34,6 @@ const FURTHER = [
 ];
 /** Tests of the module hooks, each of which starts programs. */
 const LOADER = "packages/macros/test/loader/**/*.test.ts";
-/** Only Node 20 runs the hooks in a thread, whose timing must not change what `explore()` does. */
-const EXPLORE_TWICE = "tests/simulation/explore-twice.test.ts";
-/** Node 20 aborts the process if a thread is terminated while it links a module. Node 24 does not, and would hide that. */
-const NATIVE_CALLS = "tests/e2e/calls/native-calls.test.ts";
 /** Tests of our own tools that start vitest or compilers. */
 const SLOW_HOUSE = "tests/house/slow/**/*.test.ts";
 /** Tests that listen on all interfaces, or try to. Whatever its directory, each runs in a network namespace of its own. */
@@ -80,7 +71,7 @@ const LONG = [
 /** @param {string} directory below `tests`; its last part names the project */
 const under = (directory) => ({ name: directory.replace(/.*\//, ""), include: [`tests/${directory}/**/*.test.ts`] });
 
-const UNIT = /** @type {const} */ ({ quick: true, node: "own", last: true });
+const UNIT = /** @type {const} */ ({ quick: true, last: true });
 
 /** @type {readonly TestProject[]} */
 const BY_DIRECTORY = [
@@ -97,21 +88,18 @@ const BY_DIRECTORY = [
 		exclude: STARTS,
 		shared: true,
 	})),
-	{ name: "packages-starts", include: STARTS, node: "own" },
-	{ ...UNIT, name: "packages-isolated", include: [ISOLATED], node: "both" },
+	{ name: "packages-starts", include: STARTS },
+	{ ...UNIT, name: "packages-isolated", include: [ISOLATED] },
 	{ name: "packages-further", include: FURTHER, exclude: [SLOW], last: true },
-	{ name: "packages-loader", include: [LOADER], node: "both" },
-	{ name: "explore-twice", include: [EXPLORE_TWICE], node: "own" },
-	{ name: "packages-slow", include: [SLOW], exclude: [LIBSQL] },
-	{ name: "packages-libsql", include: [LIBSQL], node: "own" },
-	{ ...under("house"), exclude: [SLOW_HOUSE], node: "own" },
+	{ name: "packages-loader", include: [LOADER] },
+	{ name: "packages-slow", include: [SLOW] },
+	{ ...under("house"), exclude: [SLOW_HOUSE] },
 	{ name: "house-slow", include: [SLOW_HOUSE] },
-	{ ...under("e2e/smoke"), quick: true, node: "own" },
+	{ ...under("e2e/smoke"), quick: true },
 	{ ...under("e2e/actors"), last: true },
-	{ ...under("e2e/testing"), node: "own" },
+	under("e2e/testing"),
 	{ ...under("release"), release: true },
-	{ ...under("e2e/calls"), exclude: [NATIVE_CALLS] },
-	{ name: "native-calls", include: [NATIVE_CALLS], node: "both" },
+	under("e2e/calls"),
 	under("e2e/channels"),
 	under("e2e/cluster"),
 	under("e2e/data"),
@@ -131,7 +119,7 @@ const BY_DIRECTORY = [
 	under("docs"),
 	under("hosts"),
 	under("peers"),
-	{ ...under("simulation"), exclude: [EXPLORE_TWICE] },
+	under("simulation"),
 	under("upgrade"),
 	{ name: "windows", include: ["tests/windows/*.test.ts"] },
 	{ name: "windows-slow", include: ["tests/windows/slow/*.test.ts"], release: true },

@@ -4,7 +4,7 @@
  * test-projects.mjs. No step starts after one has failed. The last line is always `N passed, N failed, N skipped`. A failed
  * step counts as one failure. No test is run again to get a pass.
  *
- * - `--all` (`npm run test:all`) then runs the other projects, most of them on Node 24.
+ * - `--all` (`npm run test:all`) then runs the other projects.
  * - `--others` leaves out what `npm test` runs.
  * - `--release` (`npm run test:release`) runs only the projects that `--all` leaves out.
  * - `--tests-only` is for code that is already built and checked.
@@ -13,7 +13,6 @@
  */
 import { spawn } from "node:child_process";
 import { rmSync } from "node:fs";
-import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isAllowedSkip } from "./allowed-skips.mjs";
 import { npmCommand } from "./npm-command.mjs";
@@ -51,12 +50,15 @@ async function runSteps() {
 		if (failures.length > 0) return { passed: 0, failures, skips: [] };
 	}
 	if (filters.length > 0) return runTests("tests", filters);
-	if (has("--release")) return runOnNode24(projectFlags(({ release }) => release));
+	if (has("--release"))
+		return runSlowTests(
+			"release tests",
+			projectFlags(({ release }) => release),
+		);
 	const quick = projectFlags(({ quick }) => quick);
-	const others = projectFlags(({ quick, node }) => !quick && node !== undefined);
-	const onNode24 = projectFlags(({ node, release }) => node !== "own" && !release);
+	const others = projectFlags(({ quick, release }) => !quick && !release);
 	const runs = has("--others") ? [] : [await runTests("tests", quick)];
-	if (has("--all")) runs.push(await runTests("other tests", others), await runOnNode24(onNode24));
+	if (has("--all")) runs.push(await runSlowTests("other tests", others));
 	return {
 		passed: runs.reduce((sum, { passed }) => sum + passed, 0),
 		failures: runs.flatMap(({ failures }) => failures),
@@ -75,8 +77,8 @@ async function runScript(script) {
  * @param {readonly string[]} args
  * @returns {Promise<Totals>}
  */
-async function runTests(name, args, node = process.execPath) {
-	const { code, totals } = await runStep(name, node, [...vitest, totalsReporter, ...args]);
+async function runTests(name, args) {
+	const { code, totals } = await runStep(name, process.execPath, [...vitest, totalsReporter, ...args]);
 	if (totals === undefined) return onlyFailed(name, code);
 	return code === 0 || totals.failures.length > 0 ? totals : { ...totals, failures: onlyFailed(name, code).failures };
 }
@@ -86,20 +88,16 @@ function onlyFailed(name, code) {
 	return { passed: 0, failures: [{ name, reason: `it ended with exit code ${code}` }], skips: [] };
 }
 
-/** Programs that the tests start by name use Node 24, too. @param {readonly string[]} projects */
-async function runOnNode24(projects) {
-	const directory = path("../.ci/node24");
-	console.log("Installing Node 24 from npm into .ci/node24");
-	const install = ["install", "--prefix", directory, "--no-save", `node-linux-${process.arch}@24`];
-	const { code } = await runStep("install Node 24", ...npmCommand(...install));
-	if (code !== 0) return onlyFailed("install Node 24", code);
-	const bin = join(directory, `node_modules/node-linux-${process.arch}/bin`);
-	process.env.PATH = `${bin}${delimiter}${process.env.PATH}`;
-	// Thousands of processes and threads load the same files, and Node 24 can reuse their compiled code.
-	const cache = join(directory, "compile-cache");
+/**
+ * Thousands of processes and threads load the same files, so they share their compiled code.
+ * @param {string} name
+ * @param {readonly string[]} projects
+ */
+function runSlowTests(name, projects) {
+	const cache = path("../node_modules/.cache/skein-tests");
 	rmSync(cache, { recursive: true, force: true });
 	process.env.NODE_COMPILE_CACHE = cache;
-	return runTests("tests on Node 24", projects, join(bin, "node"));
+	return runTests(name, projects);
 }
 
 /**

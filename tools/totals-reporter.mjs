@@ -8,7 +8,7 @@
  * All secrets of the tests contain a marker. If somebody prints this marker or a private key, that is a failure, too.
  * @typedef {{ passed: number, failures: Outcome[], skips: Skip[] }} Totals
  * @typedef {{ name: string, reason: string | undefined }} Outcome
- * @typedef {Outcome & { file: string, node: number }} Skip `node` is the major version
+ * @typedef {Outcome & { file: string }} Skip
  */
 const SECRET = /marker[- ]of[- ]a[- ]secret|-----BEGIN (?:\w+ )?PRIVATE KEY-----/;
 /** A secret may be split over two writes, so each is searched with the end of the one before. */
@@ -60,7 +60,7 @@ function countTest(totals, test) {
 	const name = `${file} > ${test.fullName}`;
 	if (result.state === "passed") totals.passed += 1;
 	else if (result.state === "failed") totals.failures.push(failure(name)(result.errors[0]));
-	else totals.skips.push({ name, reason: skipReason(test), file, node: Number.parseInt(process.versions.node, 10) });
+	else totals.skips.push({ name, reason: skipReason(test), file });
 }
 
 /**

@@ -20,7 +20,7 @@ jobs:
     timeout-minutes: 120
     # The tests install their programs from Debian 12. They make mounts, network namespaces and control groups.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init --shm-size=2g
     steps:
       - uses: actions/checkout@v4

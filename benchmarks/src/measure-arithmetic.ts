@@ -33,7 +33,7 @@ const loops = {
 	},
 	checksum(data: Uint8Array): number {
 		let [bytes, sums] = [1, 0];
-		for (let i = 0; i < data.length; ) {
+		for (let i = 0; i < data.length;) {
 			for (const end = Math.min(i + 5_552, data.length); i < end; i++) {
 				bytes += data[i]!;
 				sums += bytes;

@@ -55,7 +55,7 @@ export const readOnLoop = distributed(async (numbers: Numbers): Promise<number> 
 });
 
 export const writeMany = distributed(async (out: Numbers, count: number): Promise<void> => {
-	for (let n = 0; n < count; ) {
+	for (let n = 0; n < count;) {
 		const slots = await out.claimMany(Math.min(256, count - n));
 		for (const slot of slots) slot.data.fill(n++);
 		out.commitMany(slots);

@@ -37,4 +37,4 @@ async function make(): Promise<void> {
 }
 
 await Promise.all(Array.from({ length: IN_FLIGHT }, make));
-process.disconnect();
+process.disconnect!();

@@ -4,7 +4,7 @@ import { ByteWriter, decodeArguments, encodeArguments, transfer } from "@skein/c
 import { type CodecFactory, createFunctionCodec, type FunctionCodec } from "@skein/codec/typed";
 import { isSkeinError } from "@skein/kernel";
 import { contractOf, generateCodec, parseTypeText, type TupleModel, type TypeModel } from "@skein/macros/project";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { codecOf } from "./codec-of.ts";
 import { parameters, types, valuesOf } from "./type-arbitraries.ts";

@@ -1,5 +1,5 @@
 import { canonicalType, compareTypes, parseTypeText, type TypeModel, typeText } from "@skein/macros/project";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { codecOf } from "./codec-of.ts";
 import { types, valuesOf } from "./type-arbitraries.ts";

@@ -311,7 +311,7 @@ type Listener = (bytes: Uint8Array, view: DataView, start: number, end: number) 
 const listenTo = (address: string, onFrame: Listener): Promise<Link> =>
 	dialStranger(address, (bytes, from, to) => {
 		const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-		for (let start = from; start < to; ) {
+		for (let start = from; start < to;) {
 			const end = start + frameLength(view, start);
 			onFrame(bytes, view, start, end);
 			start = end;

@@ -1,7 +1,7 @@
 /** Generates types, and values of these types, for properties. */
 import { inspect } from "node:util";
 import type { TypeModel } from "@skein/macros/project";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const names = fc.constantFrom("a", "b", "width", "x y", "of", "next", "kind");
 const leaf: fc.Arbitrary<TypeModel> = fc.oneof(

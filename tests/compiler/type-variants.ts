@@ -1,6 +1,6 @@
 /** Generates types that differ only a little from another one, because two random types hardly ever fit. */
 import type { ItemModel, TypeModel } from "@skein/macros/project";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { types } from "./type-arbitraries.ts";
 
 /** Changes one or a few parts of the type. Some of the results fit it, and some do not. */

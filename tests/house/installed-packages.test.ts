@@ -1,7 +1,7 @@
 // Tests what package managers check when people install Skein. `npm run installs` asks the package managers themselves.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { satisfies } from "semver";
+import { minVersion, satisfies } from "semver";
 import { expect, it } from "vitest";
 import { repository } from "./planted-tree.js";
 
@@ -35,12 +35,11 @@ function installed(folder = "", found = new Map<string, Locked>()): Map<string, 
 }
 
 it("every package that is installed with Skein accepts the versions of Node that Skein accepts, and runs no script", () => {
+	const oldest = minVersion(packages[""]!.engines!.node!)!;
 	const all = [...installed()];
 	expect(all.length).toBeGreaterThan(5);
 	for (const [folder, { engines, hasInstallScript }] of all) {
-		for (const version of ["20.19.0", "22.12.0", "24.0.0", "26.0.0"]) {
-			expect(satisfies(version, engines?.node ?? "*"), `${folder} accepts Node ${version}`).toBe(true);
-		}
+		expect(satisfies(oldest, engines?.node ?? "*"), `${folder} accepts Node ${oldest}`).toBe(true);
 		expect(hasInstallScript, `${folder} runs a script when it is installed`).toBeUndefined();
 	}
 });

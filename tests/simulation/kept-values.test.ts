@@ -1,5 +1,5 @@
 // Tests random graphs of calls that use each other's kept results, while nodes die.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { actor, currentTask, distributed, type JoinHandle, tell } from "skein";
 import type { Shared } from "skein/objects";
 import { createTestCluster, type TestCluster } from "skein/testing";

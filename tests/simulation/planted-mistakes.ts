@@ -101,7 +101,7 @@ class TeaStock {
 }
 
 const takeOne = distributed({ idempotent: true, retries: 20 }, async (): Promise<void> => {
-	for (let isTaken = false; !isTaken; ) {
+	for (let isTaken = false; !isTaken;) {
 		const { lost, release } = await lockStock();
 		const left = await outside.read("left");
 		await sleep("1s");

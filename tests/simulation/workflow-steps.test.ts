@@ -230,7 +230,7 @@ it("a reader who reconnects gets each value once, and can discard those of faile
 		await until(async () => (await run.state()) === "answered" && (await run.status()) === "sleeping");
 		await run.signal("close");
 		let items: StreamItem<string>[] = [];
-		for (let from = 0, isEnd = false; !isEnd; ) {
+		for (let from = 0, isEnd = false; !isEnd;) {
 			isEnd = true;
 			for await (const item of run.stream<string>({ from })) {
 				expect(item.offset).toBe(from);

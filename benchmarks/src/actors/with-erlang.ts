@@ -23,7 +23,7 @@ export async function open({ workload, threads }: ContestantOptions): Promise<Ru
 	const lines = createInterface({ input: erlang.stdout })[Symbol.asyncIterator]();
 	const run = async (milliseconds: number): Promise<number> => {
 		erlang.stdin.write(`${milliseconds}\n`);
-		const { value } = await lines.next();
+		const { value = "" } = await lines.next();
 		if (!/^\d+$/.test(value)) throw new Error(`Erlang has not answered with a number: ${value}`);
 		return Number(value);
 	};

@@ -32,7 +32,7 @@ for (const threads of THREADS) {
 	const node = await startNode(threads);
 	const runtime = await createRuntime({ pool: { threads: 0 }, discovery: { static: [node.address] } });
 	// The threads start, and the code is compiled.
-	for (let calls = 0; calls < 500 * threads + 5_000; ) calls += await round(runtime, threads, WORKS[0]!);
+	for (let calls = 0; calls < 500 * threads + 5_000;) calls += await round(runtime, threads, WORKS[0]!);
 	for (const work of WORKS) {
 		await round(runtime, threads, work);
 		const [start, before] = [performance.now(), mainTime(node.pid)];

@@ -29,7 +29,7 @@ export function serveTurns(call: Call): void {
 		const start = performance.now();
 		const times: number[] = [];
 		const loop = async (): Promise<void> => {
-			for (let now = performance.now(); now - start < ms; ) {
+			for (let now = performance.now(); now - start < ms;) {
 				const [value, before] = [next++, now];
 				const result = await call(steps, value);
 				if (result !== value + (steps || 1)) throw new Error(`the call with ${value} has returned ${result}`);

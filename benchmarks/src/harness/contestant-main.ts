@@ -48,7 +48,7 @@ async function measure(contestant: Contestant, { measure, milliseconds }: RoundR
 
 async function close(contestant: Contestant): Promise<void> {
 	await contestant.close();
-	process.disconnect();
+	process.disconnect!();
 }
 
 function fail(error: unknown): void {

@@ -20,7 +20,7 @@ const [target, thread] = process.argv.slice(2) as [string, string?];
 function echoInThread(socket: Socket): void {
 	const worker = new Worker(new URL("./echo-thread.js", import.meta.url));
 	worker.on("message", (bytes: Uint8Array) => socket.write(bytes));
-	socket.on("data", (chunk) => {
+	socket.on("data", (chunk: Buffer) => {
 		const bytes = new Uint8Array(chunk);
 		worker.postMessage(bytes, [bytes.buffer]);
 	});
@@ -39,7 +39,7 @@ function echo(socket: Socket): void {
 			writeFrameHeader(out, position, [HEADER, Kind.take, bytes.readUInt32LE(start + 8)]);
 		}
 	});
-	socket.on("data", (chunk) => reader.push(chunk));
+	socket.on("data", (chunk: Buffer) => reader.push(chunk));
 }
 
 const server = createServer((socket) => {

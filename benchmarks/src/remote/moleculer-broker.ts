@@ -13,6 +13,6 @@ export function createBroker(nodeID: (typeof nodes)[number], ports: readonly num
 		nodeID,
 		logger: false,
 		internalServices: false,
-		transporter: { type: "TCP", options: { udpDiscovery: false, useHostname: false, urls } },
+		transporter: { type: "TCP", options: { udpDiscovery: false, useHostname: false, urls: urls.join(",") } },
 	});
 }

@@ -41,7 +41,7 @@ function callOn(socket: Socket, kind: number, payload: Buffer): () => Promise<un
 	const pending = new PendingReplies();
 	const writer = new FrameWriter(socket);
 	const reader = new FrameReader((bytes, start, end) => pending.settle(bytes.readUInt32LE(start + 8), end - start));
-	socket.on("data", (chunk) => reader.push(chunk));
+	socket.on("data", (chunk: Buffer) => reader.push(chunk));
 	return () => {
 		const response = pending.add();
 		const { bytes, position } = writer.reserve(HEADER);

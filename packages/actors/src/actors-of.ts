@@ -34,7 +34,7 @@ export async function* actorsOf<C extends ActorClass>(
 	const { id: entry, entry: fn } = requireActor(actorClass);
 	const options = { entry: fn, streams: streamsOf(actorClass), limits: callLimits(actorClass) };
 	for (const node of await callHere().spawnFn(hostsOfActors)) {
-		for (let after = ""; ; ) {
+		for (let after = ""; ;) {
 			const page = await pageAt(node, { entry, after });
 			for (const { id, waiting, ...address } of page) {
 				const key = identityOf(id)?.key;

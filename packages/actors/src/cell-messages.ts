@@ -163,7 +163,7 @@ export class ConcurrentTasks {
 		const failed = new Promise<void>((resolve) => {
 			this.#onFail = resolve;
 		});
-		for (let seen = -1; seen !== this.#added; ) {
+		for (let seen = -1; seen !== this.#added;) {
 			seen = this.#added;
 			await Promise.race([Promise.allSettled(this.#tasks.values()), failed]);
 		}

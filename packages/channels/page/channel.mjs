@@ -113,7 +113,7 @@ class Bytes {
 		}
 		if (this.#length < length) return undefined;
 		const taken = new Uint8Array(length);
-		for (let at = 0; at < length; ) {
+		for (let at = 0; at < length;) {
 			const [first] = this.#chunks;
 			const part = first.subarray(0, length - at);
 			taken.set(part, at);

@@ -89,7 +89,7 @@ const STALL_POLLS = 100;
 export async function unlessStalled(transfer: Promise<unknown>, progress: () => number | undefined): Promise<boolean> {
 	let isOver = false;
 	const stalled = async (): Promise<void> => {
-		for (let polls = 0; polls < STALL_POLLS && !isOver; ) {
+		for (let polls = 0; polls < STALL_POLLS && !isOver;) {
 			const before = progress();
 			await wait(realClock, POLL_MS);
 			polls = before !== undefined && before === progress() ? polls + 1 : 0;

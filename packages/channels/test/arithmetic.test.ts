@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { deflateSync } from "node:zlib";
 import { channel, checksum, convert, type Numbers, scale, sum, vector } from "@skein/channels";
 import { ByteWriter, encodeValue } from "@skein/codec";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { checksumInLoop, convertInLoop, inParts, sumInLoop } from "../src/arithmetic/arithmetic.js";
 import { allocateShared, fromSent } from "../src/arithmetic/shared-memory.js";

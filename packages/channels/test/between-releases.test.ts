@@ -36,7 +36,7 @@ function framed(words: unknown): Buffer {
 it("a program of version 1 that has the ring gets only what it knows", async () => {
 	const received: Buffer[] = [];
 	const address = await listen((socket) => {
-		socket.on("error", () => undefined).on("data", (chunk) => received.push(chunk));
+		socket.on("error", () => undefined).on("data", (chunk: Buffer) => received.push(chunk));
 		socket.write(framed({ slots: 4 }));
 	});
 	await open(address, { compress: true }).send([1, 2, 3]);

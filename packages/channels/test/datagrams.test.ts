@@ -96,7 +96,7 @@ it("receives messages in order, and counts those that were lost", async () => {
 	send(friend, 0);
 	await expect.poll(() => take(numbers)).toBe(0);
 	const sending = (async () => {
-		for (let number = 1; number < 1_000; ) {
+		for (let number = 1; number < 1_000;) {
 			if (friend.to.claimed - friend.to.taken < 4) send(friend, number++);
 			else await setImmediate();
 		}

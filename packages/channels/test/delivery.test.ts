@@ -50,7 +50,7 @@ async function readRaw({ address }: Prices, credit: number): Promise<{ socket: S
 	const ids: number[] = [];
 	let bytes = Buffer.alloc(0);
 	let hasHandshake = false;
-	socket.on("data", (chunk) => {
+	socket.on("data", (chunk: Buffer) => {
 		bytes = Buffer.concat([bytes, chunk]);
 		while (bytes.length >= 4 && bytes.length >= 4 + bytes.readUInt32LE()) {
 			const message = bytes.subarray(4, 4 + bytes.readUInt32LE());

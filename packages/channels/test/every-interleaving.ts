@@ -119,7 +119,7 @@ interface World extends Pick<Programs, "words" | "isOwn"> {
 function advance(parties: readonly Party[], moving: number, { words, changed, isOwn, partyAfter }: World): Party[] {
 	let after = parties;
 	const party = parties[moving]!;
-	for (let point = party.point!, steps = 0; ; ) {
+	for (let point = party.point!, steps = 0; ;) {
 		const { next } = point;
 		if ("result" in next) return after.with(moving, partyAfter(moving, [...party.results, next.result]));
 		const { kind, view = words, at, values, isPlain } = next;

@@ -104,7 +104,7 @@ it.each(["", "/named"])("a reader whose connection broke resumes at its position
 		host.close();
 	})();
 	const received: number[] = [];
-	for (let from = 0; received.length < 30; ) {
+	for (let from = 0; received.length < 30;) {
 		const there = open(`${proxy.address}${name}`, { ...options, from });
 		expect(there.position).toBe(from);
 		try {

@@ -338,7 +338,7 @@ it("an unread end in the same program does not keep a closed channel in shared m
 it("`close()` fails if the other program has ended before it had all messages", async () => {
 	const server = createServer((socket) => {
 		sendHandshake(socket, { slots: 4, offers: ["confirm"] });
-		socket.on("data", (bytes) => bytes.includes(Buffer.of(0xfe, 0xff, 0xff, 0xff)) && socket.end());
+		socket.on("data", (bytes: Buffer) => bytes.includes(Buffer.of(0xfe, 0xff, 0xff, 0xff)) && socket.end());
 	});
 	opened.push(server);
 	await once(server.listen(0, "127.0.0.1"), "listening");

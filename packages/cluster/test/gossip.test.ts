@@ -51,7 +51,7 @@ function setUp(options: Partial<MembershipOptions> = {}): Bench {
 		...options,
 	});
 	const pass = async (milliseconds: number): Promise<void> => {
-		for (const end = clock.now() + milliseconds; clock.now() < end; ) {
+		for (const end = clock.now() + milliseconds; clock.now() < end;) {
 			await turn();
 			clock.step(end);
 		}

@@ -1,5 +1,5 @@
 import { resolveSplit, type Split, type SplitMember } from "@skein/cluster";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 type Rules = Omit<Split, "members" | "unreachable">;

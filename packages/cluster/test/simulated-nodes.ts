@@ -257,7 +257,7 @@ export class SimulatedNodes {
 
 	/** Lets time pass in steps, and lets everything happen that follows. */
 	async pass(milliseconds: number): Promise<void> {
-		for (const end = this.clock.now() + milliseconds; this.clock.now() < end; ) {
+		for (const end = this.clock.now() + milliseconds; this.clock.now() < end;) {
 			await turn();
 			this.clock.advance(Math.min(5, end - this.clock.now()));
 		}

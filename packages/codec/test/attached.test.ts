@@ -12,7 +12,7 @@ import {
 } from "@skein/codec";
 import { createFunctionCodec, type GeneratedCodec } from "@skein/codec/typed";
 import type { Attachment } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 interface Message {

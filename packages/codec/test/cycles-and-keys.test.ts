@@ -12,7 +12,7 @@ import {
 	takeLate,
 } from "@skein/codec";
 import { isSkeinError, SkeinError } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 
 // biome-ignore lint/suspicious/noExplicitAny: the values refer to themselves in many shapes

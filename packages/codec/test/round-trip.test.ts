@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert";
 import { runInNewContext } from "node:vm";
 import { ByteWriter, decodeArguments, decodeValue, encodeArguments, encodeValue } from "@skein/codec";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 const writer = new ByteWriter(16);

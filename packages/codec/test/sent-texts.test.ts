@@ -1,6 +1,6 @@
 // Tests the strings with the address of a call. They are encoded once, and the receiver remembers them.
 import { ByteWriter, decodeArguments, encodeArguments, encodeTexts } from "@skein/codec";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 
 function send(args: readonly unknown[]): unknown[] {

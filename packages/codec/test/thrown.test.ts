@@ -10,7 +10,7 @@ import {
 	registerErrorClass,
 } from "@skein/codec";
 import { isSkeinError, SkeinError } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 
 const writer = new ByteWriter();

@@ -241,7 +241,7 @@ async function resultOf(
 
 async function* reportsOf(find: () => string | Promise<string>): AsyncGenerator<unknown, void> {
 	const id = await find();
-	for (let last = 0; ; ) {
+	for (let last = 0; ;) {
 		const report = await awaitOtherRun(spawnBlocking(durableCalls.progress, id, last));
 		if (report === undefined) return;
 		last = report.number;

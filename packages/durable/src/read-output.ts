@@ -65,7 +65,7 @@ export async function* itemsOf<V>(
 	if (!Number.isSafeInteger(from) || from < 0) throw refusal("from", "a whole number of 0 or more", from, "stream()");
 	if (known !== undefined && !Number.isFinite(known)) throw refusal("generation", "a number", known, "stream()");
 	const id = await find();
-	for (let next = from, cursor = 0, generation = known, hasCompleted = false; ; ) {
+	for (let next = from, cursor = 0, generation = known, hasCompleted = false; ;) {
 		signal?.throwIfAborted();
 		const call = spawnBlocking(durableCalls.output, id, next, cursor, generation);
 		const abort = (): void => call.abort();

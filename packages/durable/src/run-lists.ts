@@ -29,7 +29,7 @@ export async function* runsWith(
 ): AsyncGenerator<FoundRun, void> {
 	for (const status of statuses) {
 		let after: string | undefined;
-		for (let left = limit; left > 0; ) {
+		for (let left = limit; left > 0;) {
 			const { runs, next } = await store.list({ status, limit: Math.min(left, PAGE_SIZE), after });
 			yield* runs;
 			left = next === undefined ? 0 : left - runs.length;

@@ -1,5 +1,5 @@
 // Exchanges, outcomes and hints arrive in another thread as they were sent.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { Exchange, Outcome, Request } from "../src/sql/exchange.js";
 import { packExchange, packOutcome, unpackExchange, unpackOutcome } from "../src/sqlite/pack-exchange.js";

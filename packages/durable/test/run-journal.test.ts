@@ -37,11 +37,7 @@ interface Context {
 }
 
 type End =
-	| { readonly done: unknown }
-	| { readonly failed: unknown; readonly isFinal: boolean }
-	| "parked"
-	| "replaced"
-	| "dead";
+	{ readonly done: unknown } | { readonly failed: unknown; readonly isFinal: boolean } | "parked" | "replaced" | "dead";
 type Body = (context: Context) => Promise<unknown>;
 
 const turn = (): Promise<void> => new Promise((over) => setImmediate(over));

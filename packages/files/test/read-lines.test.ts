@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import zlib, { brotliCompressSync, deflateSync, gzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { fileError } from "../src/file-error.js";
 import { findCompression, readLineBatches, readText, type TextFile, type TextOptions } from "../src/read/read-lines.js";

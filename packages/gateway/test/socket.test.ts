@@ -94,7 +94,7 @@ async function dial(url: string, hello = '["hello",1,null,null]') {
 	await once(socket, "open");
 	const messages = on(socket, "message");
 	const read = async (): Promise<string> => {
-		const text = String((await messages.next()).value[0]);
+		const text = String((await messages.next()).value![0]);
 		return text.replace(/^[+.]/, "") + (text[0] === "+" ? await read() : "");
 	};
 	const ask = (message: string): Promise<string> => {

@@ -13,7 +13,7 @@ import {
 	writeHeader,
 	writePreempts,
 } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 /** A frame that lies somewhere in a longer run of bytes. */

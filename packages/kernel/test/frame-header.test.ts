@@ -23,7 +23,7 @@ import {
 	setFrameTyped,
 	writeHeader,
 } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 const u32 = fc.integer({ min: 0, max: 0xffff_ffff });

@@ -11,7 +11,7 @@ it("a process that has exited is not alive, even before its parent reaps it", as
 	expect(isAlive(pid)).toBe(true);
 	child.kill("SIGKILL");
 	// Node.js cannot reap it while this loop blocks the event loop.
-	for (const deadline = Date.now() + 20_000; isAlive(pid) && Date.now() < deadline; );
+	for (const deadline = Date.now() + 20_000; isAlive(pid) && Date.now() < deadline;);
 	expect([isAlive(pid), process.kill(pid, 0)]).toEqual([false, true]);
 	await once(child, "exit");
 	expect(isAlive(pid)).toBe(false);

@@ -4,7 +4,7 @@ import { findCronMistake, nextTick } from "../src/next-tick.js";
 
 const after = (cron: string, from: string, zone = "UTC", count = 1): string[] => {
 	const ticks: string[] = [];
-	for (let at = Date.parse(from); ticks.length < count; ) {
+	for (let at = Date.parse(from); ticks.length < count;) {
 		at = nextTick(cron, zone, at);
 		ticks.push(new Date(at).toISOString().slice(0, 16));
 	}

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { isSkeinError, nearestName, parseBytes, parseDuration, parseQuantity } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 
 const part = fc.integer({ min: 0, max: 500 });

@@ -7,7 +7,7 @@ import {
 	SectionTag,
 	writeHeader,
 } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { SECTION_HEADER_BYTES } from "../src/frame/section.js";
 

@@ -1,5 +1,5 @@
 import { isSkeinError, MAX_SLOTS, SLOT_MASK, SlotTable } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 const GENERATIONS = 2048;

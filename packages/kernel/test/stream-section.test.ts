@@ -11,7 +11,7 @@ import {
 	type StreamSection,
 	writeHeader,
 } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 function frame(section: Uint8Array): { bytes: Uint8Array; view: DataView } {

@@ -7,7 +7,7 @@ import {
 	splitTail,
 	writeHeader,
 } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 function frameWith(payload: Uint8Array, attachments?: ArrayBuffer[]) {

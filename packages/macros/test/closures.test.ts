@@ -1,6 +1,6 @@
 import { isSkeinError } from "@skein/kernel";
 import { transformSource } from "@skein/macros";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { createProgram } from "./program-fixture.js";
 

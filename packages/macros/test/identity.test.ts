@@ -1,6 +1,6 @@
 import { isSkeinError } from "@skein/kernel";
 import { createIdIndex, transformSource } from "@skein/macros";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 const idsOf = (code: string, file = "/p/src/a.ts"): string[] =>

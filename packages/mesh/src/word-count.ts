@@ -19,7 +19,7 @@ export async function* readTexts(path: string, onOther: (file: string) => void):
 			onOther(file);
 			continue;
 		}
-		for (let at = 0; at < text.length; ) {
+		for (let at = 0; at < text.length;) {
 			const end =
 				text.length - at <= PIECE_LENGTH ? text.length : text.indexOf("\n", at + PIECE_LENGTH) + 1 || text.length;
 			piece.push(text.slice(at, end));

@@ -1,6 +1,6 @@
 import type { ResourceAmounts } from "@skein/kernel";
 import { Ledger } from "@skein/node";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 /** The most by which one held amount may be counted too low. */

@@ -16,7 +16,7 @@ export async function* inParts<T>(
 	fetchPart: (start: number, end: number) => PromiseLike<T>,
 ): AsyncGenerator<T, void, undefined> {
 	const requests: Promise<T>[] = [];
-	for (let next = 0; next < length || requests.length > 0; ) {
+	for (let next = 0; next < length || requests.length > 0;) {
 		while (next < length && requests.length < MAX_PARTS_IN_FLIGHT) {
 			const part = Promise.resolve(fetchPart(next, Math.min(next + PART_BYTES, length)));
 			// This promise is awaited in its turn, unless an earlier one fails.
@@ -54,12 +54,12 @@ export function copyToMove(bytes: Uint8Array, start: number, end: number): Uint8
 
 /** Reads and writes all requested bytes, even after a short read or write. */
 export async function writeWhole(file: FileHandle, bytes: Uint8Array, at: number): Promise<void> {
-	for (let done = 0; done < bytes.length; )
+	for (let done = 0; done < bytes.length;)
 		done += (await file.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
 }
 
 export async function readWhole(file: FileHandle, bytes: Uint8Array, at: number): Promise<void> {
-	for (let done = 0; done < bytes.length; ) {
+	for (let done = 0; done < bytes.length;) {
 		const { bytesRead } = await file.read(bytes, done, bytes.length - done, at + done);
 		if (bytesRead === 0) throw new Error("a backing file of this node was truncated by another process");
 		done += bytesRead;

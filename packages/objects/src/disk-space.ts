@@ -98,7 +98,7 @@ function* partsOf(
 	let done = 0;
 	for (const range of ranges) {
 		const length = range.end - range.start;
-		for (let from = skipped; from < length && done < bytes.length; ) {
+		for (let from = skipped; from < length && done < bytes.length;) {
 			const size = Math.min(length - from, bytes.length - done, MAX_IO_BYTES);
 			yield { part: bytes.subarray(done, done + size), at: range.start + from };
 			from += size;

@@ -150,7 +150,7 @@ export class OpenMemoryFile {
 		// Another file may have the descriptor by now.
 		if (this.#isClosed) throw new Error("the file is closed");
 		const { file } = this.place;
-		for (let done = 0; done < bytes.length; )
+		for (let done = 0; done < bytes.length;)
 			done += writeSync(file, bytes, done, bytes.length - done, DATA_OFFSET + at + done);
 	}
 

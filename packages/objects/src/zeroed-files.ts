@@ -20,7 +20,7 @@ export function takeZeroedFile(byteLength: number): OpenMemoryFile | undefined {
 	const used = cleared === undefined ? OpenMemoryFile.reuse(byteLength) : undefined;
 	clearAhead(byteLength);
 	if (used === undefined) return cleared ?? OpenMemoryFile.createNew(byteLength);
-	for (let done = 0; done < byteLength; )
+	for (let done = 0; done < byteLength;)
 		done += writevSync(used.place.file, zerosOf(byteLength - done), DATA_OFFSET + done);
 	return used;
 }

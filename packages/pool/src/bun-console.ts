@@ -39,7 +39,7 @@ function makeBlocking(): void {
 }
 
 function writeAll(fd: number, text: string): void {
-	for (let rest = Buffer.from(text); rest.length > 0; ) {
+	for (let rest = Buffer.from(text); rest.length > 0;) {
 		try {
 			rest = rest.subarray(writeSync(fd, rest));
 		} catch (error) {

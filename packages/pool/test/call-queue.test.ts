@@ -1,6 +1,6 @@
 // Tests the order of waiting calls, the memory that they use, and the cost of taking them out.
 import { type Frame, FrameKind, frameIn, HEADER_BYTES, LARGE_FRAME_BYTES, writeHeader } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, it, vi } from "vitest";
 import { CallQueue } from "../src/host/call-queue.js";
 import { SimulatedCall } from "./simulated-calls.js";

@@ -33,7 +33,7 @@ function sendThree(size: number, second: Post): { payload: number[]; attached: n
 	const shared = allocateRing();
 	let post: Post | undefined;
 	const postMessage: MessagePort["postMessage"] = (message, moved) => {
-		const real = (): void => port1.postMessage(message, moved);
+		const real = (): void => port1.postMessage(message, moved as ArrayBuffer[]);
 		if (post === undefined || message.attachments === undefined) real();
 		else post(real, moved !== undefined);
 	};

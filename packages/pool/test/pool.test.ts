@@ -71,7 +71,7 @@ describe("calls", () => {
 		// Both functions must count as short before the test, so that a thread is given many calls at once.
 		for (let i = 0; i < 40; i += 1) await Promise.all([call("busy", 0), call("busy", 0)].map(({ reply }) => reply));
 		// A busy machine makes some of them seem long.
-		for (let isShort = false; !isShort; ) {
+		for (let isShort = false; !isShort;) {
 			const probe = call("busy", 0);
 			await probe.reply;
 			isShort = probe.estimate < 100;

@@ -9,7 +9,7 @@ import {
 	LARGE_FRAME_BYTES,
 	writeHeader,
 } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { PostedFrames } from "../src/frame-receiver.js";
 import { FrameSender } from "../src/frame-sender.js";

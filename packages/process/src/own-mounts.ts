@@ -30,7 +30,7 @@ export const isInOwnMount = async (path: string, clock: Clock = realClock): Prom
 function followLinks(path: string, mounts: readonly string[]): string {
 	const names = path.split("/");
 	let reached = "/";
-	for (let links = 0; names.length > 0 && links <= MAX_LINKS && !mounts.includes(reached); ) {
+	for (let links = 0; names.length > 0 && links <= MAX_LINKS && !mounts.includes(reached);) {
 		const next = join(reached, names.shift()!);
 		const target = findLinkTarget(next);
 		if (target === undefined) reached = next;

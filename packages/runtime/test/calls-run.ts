@@ -4,7 +4,7 @@
  * time, in any order.
  */
 import { registerFunction } from "@skein/registry";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Outcome } from "../src/call/task-handle.js";
 import type { CountedCall, SimulatedCluster } from "./simulated-cluster.js";
 

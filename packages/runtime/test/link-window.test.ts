@@ -1,7 +1,7 @@
 import type { Member } from "@skein/cluster";
 import { SkeinError } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { CallPlan } from "../src/call/call-plan.js";
 import { PeerWindow } from "../src/call/link-window.js";

@@ -1,6 +1,6 @@
 // Tests the types of settings: what people write means the same in a file, a variable and a flag.
 import { checkPath, settingsOf, variableOf } from "@skein/settings";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { configFromEnvironment, configFromFlags, readTexts } from "../src/config/environment.js";
 import { settings } from "../src/config/own-settings.js";

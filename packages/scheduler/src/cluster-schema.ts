@@ -144,8 +144,7 @@ type TermOf<S extends ClusterSchema> = Omit<NodeSelectorTerm, "expressions"> & {
 };
 
 export type GpuRequestOf<S extends ClusterSchema> =
-	| number
-	| (Omit<GpuRequest, "model"> & { readonly model?: GpuModelOf<S> });
+	number | (Omit<GpuRequest, "model"> & { readonly model?: GpuModelOf<S> });
 
 type BasicResourcesOf<S extends ClusterSchema> = {
 	readonly cpu?: number;

@@ -14,7 +14,7 @@ import type {
 	Toleration,
 	TopologySpread,
 } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const key = fc.constantFrom("zone", "disk", "cores");
 const value = fc.constantFrom("a", "b", "5", "12");

@@ -1,6 +1,6 @@
 import { isSkeinError, type PlacementRequest } from "@skein/kernel";
 import { createCallQueue, type QueuedCall, type QueueOptions } from "@skein/scheduler";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 interface Named extends QueuedCall {

@@ -7,7 +7,7 @@ import {
 	validateTaint,
 	validateToleration,
 } from "@skein/scheduler";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 const name = fc.stringMatching(/^[A-Za-z0-9]([-A-Za-z0-9_.]{0,8}[A-Za-z0-9])?$/);

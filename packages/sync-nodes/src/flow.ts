@@ -138,7 +138,7 @@ export class Gate {
 
 	/** Yields what the source gives, up to what is allowed. */
 	async *let(source: Source): AsyncGenerator<Batch, void, undefined> {
-		for (let sent = 0; ; ) {
+		for (let sent = 0; ;) {
 			while (!this.isClosed && sent >= this.#allowed) {
 				await new Promise<void>((resolve) => {
 					this.#open = resolve;

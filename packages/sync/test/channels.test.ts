@@ -1,5 +1,5 @@
 // These tests check facts about tokio's channels. README.md explains their numbers.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { broadcast, mpsc, oneshot, watch, yieldNow } from "./words.js";
 

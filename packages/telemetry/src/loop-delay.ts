@@ -1,11 +1,11 @@
 /** Measures how late the timers of this process's main loop fire. */
-import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
+import { type ELDHistogram, monitorEventLoopDelay } from "node:perf_hooks";
 
 /** The sampling interval. The histogram includes them in each of its values. */
 const RESOLUTION_MS = 10;
 
 export class LoopDelay {
-	readonly #histogram: IntervalHistogram = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
+	readonly #histogram: ELDHistogram = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
 
 	constructor() {
 		this.#histogram.enable();

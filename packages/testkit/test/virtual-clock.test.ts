@@ -1,5 +1,5 @@
 import { createVirtualClock } from "@skein/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 describe("the virtual clock", () => {

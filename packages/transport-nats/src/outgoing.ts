@@ -55,7 +55,7 @@ export class Outgoing {
 				{ type: MessageType.data, flag: last && left === 0, sequence: this.#sequence },
 				size,
 			);
-			for (let at = MESSAGE_HEADER_BYTES; at < message.length; ) {
+			for (let at = MESSAGE_HEADER_BYTES; at < message.length;) {
 				const chunk = chunks[index]!;
 				const end = Math.min(chunk.length, offset + message.length - at);
 				message.set(offset === 0 && end === chunk.length ? chunk : chunk.subarray(offset, end), at);
@@ -69,7 +69,7 @@ export class Outgoing {
 
 	/** Publishes as many messages as the window has capacity for. */
 	pump(): void {
-		for (let message = this.#messages[this.#published]; message !== undefined; ) {
+		for (let message = this.#messages[this.#published]; message !== undefined;) {
 			const cost = costOf(message);
 			if (this.#bytesInFlight + cost > this.window || !this.#options.publish(message)) return;
 			this.#bytesInFlight += cost;

@@ -121,7 +121,7 @@ describe("a listener with a secret", () => {
 	async function listenBetween(onBytes: (bytes: Buffer, onward: Socket) => void) {
 		const proxy = createServer((socket) => {
 			const onward = connect(port, "127.0.0.1");
-			socket.on("data", (bytes) => {
+			socket.on("data", (bytes: Buffer) => {
 				onBytes(bytes, onward);
 				onward.write(bytes);
 			});

@@ -10,7 +10,7 @@ import {
 	readClaim,
 	writeHeader,
 } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeControl, encodeControl } from "../src/message/control-message.js";
 

@@ -50,7 +50,7 @@ async function pair() {
 		seen,
 		/** Carries everything that is written until nothing more is. */
 		async carry(): Promise<void> {
-			for (let idle = 0; idle < 3; ) {
+			for (let idle = 0; idle < 3;) {
 				await settle();
 				idle = under.length === 0 ? idle + 1 : 0;
 				for (const chunk of under.splice(0)) to.stream.feed(chunk);

@@ -16,7 +16,7 @@ function takeAway(link: Link): { readonly call: number; readonly bytes: Uint8Arr
 	link.attach({
 		onFrames(bytes, start, end) {
 			const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-			for (let at = start; at < end; ) {
+			for (let at = start; at < end;) {
 				const [length, call] = [frameLength(view, at), frameCall(view, at)];
 				const isAlone = at === 0 && length === bytes.buffer.byteLength;
 				if (isAlone) taken.push({ call, bytes: structuredClone(bytes, { transfer: [bytes.buffer as ArrayBuffer] }) });

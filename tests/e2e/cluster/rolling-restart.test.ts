@@ -53,7 +53,7 @@ it("a program that has not learned of it, as it computes, loses no call that it 
 	const stopped = old!.stop();
 	// The node stays a zombie after its exit, because the event loop of this process does not turn.
 	const hasExited = (): boolean => readFileSync(`/proc/${old!.child.pid}/stat`, "utf8").includes(") Z ");
-	for (const deadline = Date.now() + 60_000; !hasExited(); ) if (Date.now() > deadline) expect.fail("it did not exit");
+	for (const deadline = Date.now() + 60_000; !hasExited();) if (Date.now() > deadline) expect.fail("it did not exit");
 	const handles = Array.from({ length: 20 }, (_, n) => program.spawnFn(add, n, 0));
 	const outcomes = await Promise.all(handles.map((handle) => handle.outcome()));
 	expect(outcomes).toEqual(handles.map((_, value) => ({ status: "ok", value })));

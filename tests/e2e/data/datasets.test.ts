@@ -18,7 +18,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { PassThrough, Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { place } from "skein";
 import { type DatasetKey, fromItems, readJsonl, readLines, readParquet } from "skein/data";
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from "vitest";

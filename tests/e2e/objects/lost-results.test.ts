@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createRuntime, type Runtime, stopActor, tell } from "skein";
 import type { Shared } from "skein/objects";
 import { afterAll, beforeAll, expect, it } from "vitest";

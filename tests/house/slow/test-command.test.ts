@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { plantTree, runScript } from "../planted-tree.js";
 
-const ALLOWS_NODE_20_SKIPS = process.version.startsWith("v20.");
 const scripts = (build: string) => JSON.stringify({ scripts: { build, check: "true", "typecheck:tests": "true" } });
 const testFile = (body: string) =>
 	`import { beforeAll, describe, expect, it } from "vitest";\nit("passes", () => {});\n${body}\n`;
@@ -108,13 +107,12 @@ describe("npm test", () => {
 
 	it("with --strict counts each skip as failed that is not listed with its file and its reason", () => {
 		const listed = testFile(`
-			it("needs SQLite", (context) => context.skip("this Node has no SQLite of its own"));
+			it("needs two processes", (context) => context.skip("the memory belongs to this process"));
 			it("has another reason", (context) => context.skip("needs root"));
 		`);
-		const files = { ...skips, "packages/durable/test/isolated/open-database.test.ts": listed, "b.test.ts": listed };
+		const files = { ...skips, "tests/e2e/workflows/durable.test.ts": listed, "b.test.ts": listed };
 		const run = runTests(files, "--tests-only", "--strict");
-		const lastLine = ALLOWS_NODE_20_SKIPS ? "3 passed, 6 failed, 1 skipped" : "3 passed, 7 failed, 0 skipped";
-		expect(run).toMatchObject({ code: 1, lastLine });
+		expect(run).toMatchObject({ code: 1, lastLine: "3 passed, 6 failed, 1 skipped" });
 		expect(run.output).toContain("failed: a.test.ts > closes half: skipped (memory links close at once), and tools/");
 	});
 });

@@ -109,7 +109,7 @@ class Outbox implements EventOutbox {
 		const hasNext = (): boolean => this.#queue.size > 0 && (hasEnded || this.#queue.first!.state !== "held");
 		while (hasNext() && (hasEnded || this.#inFlight < MAX_BATCHES_IN_FLIGHT)) {
 			const entries: LogEntry[] = [];
-			for (const before = this.#bytes; hasNext(); ) {
+			for (const before = this.#bytes; hasNext();) {
 				const { bytes, state } = this.#queue.first!;
 				if (!fitsBatch(before - this.#bytes, ENTRY_OVERHEAD_BYTES + bytes.length)) break;
 				this.#queue.shift();

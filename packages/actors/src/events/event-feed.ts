@@ -71,7 +71,7 @@ export class EventFeed {
 
 	#takeUpdates(): FeedUpdate[] {
 		const batch: FeedUpdate[] = [];
-		for (let bytes = 0; this.#queue.size > 0; ) {
+		for (let bytes = 0; this.#queue.size > 0;) {
 			const size = sizeOfUpdate(this.#queue.first!);
 			if (!fitsBatch(bytes, size)) break;
 			batch.push(this.#queue.shift()!);

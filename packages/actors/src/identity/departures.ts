@@ -221,7 +221,7 @@ export class Departures {
 			() => true,
 		);
 		// The other nodes may start to drain meanwhile.
-		for (let waited = 0; waited < ACTIVATION_TIMEOUT_MS && nodes.hasOthers; ) {
+		for (let waited = 0; waited < ACTIVATION_TIMEOUT_MS && nodes.hasOthers;) {
 			const { moved } = progress;
 			if (await Promise.race([activated, wait(clock, POLL_MS)])) return;
 			waited = moved === progress.moved ? waited + POLL_MS : 0;

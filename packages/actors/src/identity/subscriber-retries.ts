@@ -55,7 +55,7 @@ export class SubscriberRetries {
 		const { clock, handovers } = this.#options;
 		this.#isRunning = true;
 		let renewedAt = clock.now();
-		for (let isWorking = false; this.#waiting.size > 0; ) {
+		for (let isWorking = false; this.#waiting.size > 0;) {
 			if (!isWorking) await wait(clock, RETRY_DELAY_MS);
 			// With many subscribers, the next attempt for one can be minutes away.
 			if (clock.now() - renewedAt >= RENEW_INTERVAL_MS) {

@@ -15,8 +15,7 @@ import { DEFAULT_STORE, directoryOf } from "../state/store-directory.js";
 
 /** `every` is in milliseconds, and counts from the time `from`. */
 export type Repetition =
-	| { readonly every: number; readonly from: number }
-	| { readonly cron: string; readonly timeZone: string };
+	{ readonly every: number; readonly from: number } | { readonly cron: string; readonly timeZone: string };
 
 export interface StoredReminder {
 	/** The id of the keyed actor. */

@@ -91,7 +91,7 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 		},
 		async *names() {
 			const text = "SELECT name FROM skein_states WHERE name > $1 ORDER BY name LIMIT 1000";
-			for (let last: string | undefined = ""; last !== undefined; ) {
+			for (let last: string | undefined = ""; last !== undefined;) {
 				const names: string[] = (await pool.query(text, [last])).rows.map(({ name }) => name);
 				yield* names;
 				last = names.at(-1);

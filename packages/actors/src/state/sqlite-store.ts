@@ -21,7 +21,7 @@ export async function openSqliteStore(address: string): Promise<StateStore> {
 		save: (name, bytes, revision) => ask<number | undefined>({ name, bytes, revision }),
 		delete: async (name, revision) => (await ask({ name, revision })) !== undefined,
 		async *names() {
-			for (let last: string | undefined = ""; last !== undefined; ) {
+			for (let last: string | undefined = ""; last !== undefined;) {
 				const names: string[] = await ask<string[]>({ name: last, listsLater: true });
 				yield* names;
 				last = names.at(-1);

@@ -113,7 +113,7 @@ const CHECKSUM_RUN_BYTES = 5_552;
 /** Continues the checksum of the preceding bytes. */
 export function checksumInLoop(bytes: Uint8Array, before = 1, from = 0): number {
 	let [sum, sums] = [before & 0xffff, before >>> 16];
-	for (let i = from; i < bytes.length; ) {
+	for (let i = from; i < bytes.length;) {
 		for (const end = Math.min(i + CHECKSUM_RUN_BYTES, bytes.length); i < end; i++) {
 			sum += bytes[i]!;
 			sums += sum;

@@ -90,7 +90,7 @@ export class Multiplexer {
 			else if (length === STREAM_CLOSED) stream?.onPeerGone();
 			else if (length === WINDOW_UPDATE) stream?.onWindowUpdate((await source.exactly(4))?.readUInt32LE() ?? 0);
 			else {
-				for (let left = length; left > 0; ) {
+				for (let left = length; left > 0;) {
 					const piece = await source.upTo(left);
 					if (piece === undefined) return;
 					left -= piece.length;

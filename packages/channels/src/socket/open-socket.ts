@@ -23,7 +23,7 @@ export async function openSocket<T, V>(
 	isGivenUp: () => boolean = () => false,
 ): Promise<OpenSocket<T, V>> {
 	if ("group" in options.target) return openDatagrams(options, options.target);
-	for (let tries = 0, waits = 0; tries < MAX_ATTEMPTS; ) {
+	for (let tries = 0, waits = 0; tries < MAX_ATTEMPTS;) {
 		const opened =
 			openAtOwnPort(options) ?? (await dial(options)) ?? (options.mayHost ? await host(options) : undefined);
 		if (typeof opened === "object") return opened;

@@ -8,7 +8,7 @@ import {
 	encodeValue,
 } from "@skein/codec";
 import { isSkeinError, SkeinError } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import * as tags from "../../src/tags.js";
 

@@ -99,7 +99,7 @@ function splitEntries(entries: unknown[], cuts: readonly Cut[], compare: Compare
 
 function rangeOf(key: unknown, cuts: readonly Cut[], compare: Compare): number {
 	let low = 0;
-	for (let high = cuts.length; low < high; ) {
+	for (let high = cuts.length; low < high;) {
 		const middle = (low + high) >> 1;
 		const order = compare(key, cuts[middle]!.key);
 		if (order < 0 || (order === 0 && cuts[middle]!.isAfter)) high = middle;

@@ -1,5 +1,5 @@
 // Each value that a writer accepts is read back, in the form that docs/DATA-FORMATS.md gives it.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { read, useScratchFiles } from "../formats/scratch-files.js";
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { loadText } from "../../src/formats/csv/plain-rows.js";
 import { RowParser } from "../../src/formats/csv/row-parser.js";

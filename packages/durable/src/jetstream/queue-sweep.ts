@@ -156,7 +156,7 @@ export async function endExpiry({ manager }: RunQueue): Promise<void> {
 export async function removeLeftovers(queue: RunQueue): Promise<void> {
 	const { last } = await queue.deliveries();
 	const ended: Listed[] = [];
-	for (let [run] = await queue.list("runs", 1); run !== undefined && run.sequence <= last; ) {
+	for (let [run] = await queue.list("runs", 1); run !== undefined && run.sequence <= last;) {
 		if ((await queue.find("ends", run.id)) !== undefined) ended.push(run);
 		[run] = await queue.list("runs", 1, { after: run.sequence });
 	}

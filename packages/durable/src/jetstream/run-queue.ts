@@ -238,7 +238,7 @@ export class RunQueue {
 		if (info === null || info.deleted) return null;
 		const subject = `$O.${info.bucket}.C.${info.nuid}`;
 		const bytes = new Uint8Array(info.size);
-		for (let at = 0, seq = 1; at < bytes.length; ) {
+		for (let at = 0, seq = 1; at < bytes.length;) {
 			const chunk = await this.#reader.getMessage(`OBJ_${info.bucket}`, { seq, next_by_subj: subject });
 			// The copy of an end may have been stored again.
 			if (chunk === null) return (await values.info(name))?.nuid === info.nuid ? null : this.getValue(kind, name);

@@ -35,7 +35,7 @@ export function transferOf(queue: RunQueue): RunTransfer {
 
 /** Runs with a priority or a limit are claimed where they wait. A renewal moves the record to the end of the stream. */
 async function hasClaims(queue: RunQueue): Promise<boolean> {
-	for (let [one] = await queue.list("waits", 1); one !== undefined; ) {
+	for (let [one] = await queue.list("waits", 1); one !== undefined;) {
 		if (isClaimed(locatedIn("waits", one.id, one))) return true;
 		[one] = await queue.list("waits", 1, { after: one.sequence });
 	}

@@ -109,7 +109,7 @@ export class ChildCalls {
 
 	async #matchDeferred(): Promise<void> {
 		const { journal, own, task } = this.#execution;
-		for (let waited = 0; this.#deferred.length > 0 && !journal.writer.isClosed; ) {
+		for (let waited = 0; this.#deferred.length > 0 && !journal.writer.isClosed;) {
 			await turn();
 			const [first] = this.#deferred;
 			if (first === undefined || (journal.isReplaying && journal.replayer.blocking === undefined)) continue;

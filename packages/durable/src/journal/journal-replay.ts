@@ -106,7 +106,7 @@ export class JournalReplayer {
 		const { clock, isReadOnly, deliver, describe } = this.#options;
 		this.blocking = entry;
 		// Seconds are counted one by one, so time during which the process is frozen does not count.
-		for (let seconds = 0; !deliver(entry); ) {
+		for (let seconds = 0; !deliver(entry);) {
 			// A send that a later release or changed code has added is stored after the outcomes that follow from it.
 			if (this.#deliverOldest(this.#sends)) {
 				await turn();

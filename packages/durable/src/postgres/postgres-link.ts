@@ -87,7 +87,7 @@ class PostgresLink implements SqlLink {
 		const commit: Commit = { losses: 0 };
 		let conflicts = 0;
 		this.#skipped.expire();
-		for (let failures = 0; ; ) {
+		for (let failures = 0; ;) {
 			try {
 				return await this.#tryExchange(exchange, commit);
 			} catch (thrown) {

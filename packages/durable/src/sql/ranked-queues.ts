@@ -59,7 +59,7 @@ export async function claimRanked(rows: RunRows, demand: RankedDemand): Promise<
 		...[now, ["", ...functions], lowest, maxRuns + 1],
 	);
 	let hasChanged = false;
-	for (let left = maxRuns; left > 0 && queues.length > 0 && !claims.isFull; ) {
+	for (let left = maxRuns; left > 0 && queues.length > 0 && !claims.isFull;) {
 		const queue = queues.shift()!;
 		const first = await claims.read(
 			`state = ${STATE.ranked} AND queue = ? AND priority >= ? ORDER BY priority DESC, due, seq LIMIT ?`,

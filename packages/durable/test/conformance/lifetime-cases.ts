@@ -13,7 +13,7 @@ const item = (offset: number, text: string): OutputItem => ({ offset, bytes: byt
 
 async function streamOf({ store }: StoreUnderTest, id: string, from = 0): Promise<string[]> {
 	const texts: string[] = [];
-	for (let page = await store.output(id, from, 0, forever()); page !== undefined; ) {
+	for (let page = await store.output(id, from, 0, forever()); page !== undefined;) {
 		texts.push(...page.items.map(({ bytes }) => textOf(bytes)));
 		page = await store.output(id, from + texts.length, page.cursor, forever());
 	}

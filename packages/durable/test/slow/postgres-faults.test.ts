@@ -165,7 +165,7 @@ it.for(["succeeds", "is a conflict"] as const)(
 		const outcome = link.exchange(adding([runOf("a")], 1));
 		const { near, far, message } = await held;
 		const received: Buffer[] = [];
-		far.on("data", (bytes) => received.push(bytes)).write(message);
+		far.on("data", (bytes: Buffer) => received.push(bytes)).write(message);
 		const idle = "SELECT state_change::text FROM pg_stat_activity WHERE client_port = $1 AND state LIKE 'idle in%'";
 		const idleSince = async () => (await sql(idle, [far.localPort]))[0]?.state_change;
 		await expect.poll(() => Buffer.concat(received).includes(READY)).toBe(true);

@@ -43,7 +43,7 @@ const claims = new Map<number, Int32Array>();
 const buffer = new Uint8Array(BUFFER_BYTES);
 parentPort?.postMessage("started");
 try {
-	for (let length = readNext(); length > 0 && handle(buffer.slice(0, length)); ) length = readNext();
+	for (let length = readNext(); length > 0 && handle(buffer.slice(0, length));) length = readNext();
 } finally {
 	if (Atomics.load(state, 0) !== Reader.found) Atomics.store(state, 0, Reader.ended);
 }

@@ -156,7 +156,7 @@ export class WrittenFiles {
 		const end = (inode: Inode, copy: WorkingCopy) => Array.from(this.#endInSteps(inode, copy, STILL_OPEN));
 		const ended = Promise.all(copies.map(([inode, copy]) => withLock(inode, () => end(inode, copy))));
 		const progress = (): number => copies.reduce((sum, [, copy]) => sum + copy.progress, 0);
-		for (let seen = -1; seen !== progress(); ) {
+		for (let seen = -1; seen !== progress();) {
 			seen = progress();
 			await new Promise<unknown>((resolve, reject) => {
 				const timer = scheduleResponseTimeout(this.#options.clock, CLOSE_IDLE_TIMEOUT_MS, () => resolve(undefined));

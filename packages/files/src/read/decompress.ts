@@ -129,7 +129,7 @@ async function* zstdFrame(magic: Buffer, input: ByteReader): AsyncGenerator<Uint
 	const dictionaryBytes = [0, 1, 2, 4][flags & 3]!;
 	const sizeBytes = [1 - windowBytes, 2, 4, 8][flags >> 6]!;
 	yield Buffer.concat([magic, descriptor, await input.take(windowBytes + dictionaryBytes + sizeBytes)]);
-	for (let isLast = false; !isLast; ) {
+	for (let isLast = false; !isLast;) {
 		const header = await input.take(3);
 		const bits = header.readUIntLE(0, 3);
 		isLast = (bits & 1) === 1;
@@ -159,7 +159,7 @@ class ByteReader {
 	}
 
 	async skip(length: number, onPart?: (part: Uint8Array) => void): Promise<void> {
-		for (let missing = length; missing > 0; ) {
+		for (let missing = length; missing > 0;) {
 			if (!(await this.hasMore())) throw new Error("unexpected end of file");
 			const part = this.#rest.subarray(0, missing);
 			this.#rest = this.#rest.subarray(part.length);

@@ -156,7 +156,7 @@ export class OpenedFile implements AsyncDisposable {
 		const { block } = this.#options;
 		const ahead = new ReadAhead(block);
 		ahead.after(start, 0);
-		for (let offset = start; offset < end; ) {
+		for (let offset = start; offset < end;) {
 			const length = Math.min(end - offset, block - (offset % block));
 			yield await this.#read({ offset, length, isShared, aheadEnd: end }, ahead);
 			offset += length;
@@ -256,7 +256,7 @@ export class OpenedFile implements AsyncDisposable {
 		const maxAhead = Math.min(maxRange > 1 ? 2 * count : count, Math.floor(cache.limit / block / 4));
 		const rangeBlocks = Math.max(1, Math.min(maxRange, Math.floor(maxAhead / 2)));
 		const end = Math.min(last + 1 + maxAhead, blocks);
-		for (let first = last + 1; first < end; ) {
+		for (let first = last + 1; first < end;) {
 			const keys: string[] = [];
 			for (let at = first; at < Math.min(first + rangeBlocks, end) && cache.lacks(this.#keyOf(at)); at += 1)
 				keys.push(this.#keyOf(at));

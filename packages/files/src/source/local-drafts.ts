@@ -80,7 +80,7 @@ export async function writeInto(draft: string, part: DraftPart): Promise<number 
 }
 
 export async function writeAll(file: fs.FileHandle, { offset, bytes }: Omit<DraftPart, "index">): Promise<void> {
-	for (let done = 0; done < bytes.length; )
+	for (let done = 0; done < bytes.length;)
 		done += (await file.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
 }
 

@@ -118,7 +118,7 @@ class Spool {
 			unlinkSync(path);
 		}
 		for (const part of this.#chunks.splice(0))
-			for (let written = 0; written < part.length; )
+			for (let written = 0; written < part.length;)
 				written += (await writeFrom(this.#file, part, written, part.length - written)).bytesWritten;
 	}
 
@@ -128,7 +128,7 @@ class Spool {
 		const bytes = new Uint8Array(Math.max(0, Math.min(length, this.size - offset)));
 		this.#reads += 1;
 		try {
-			for (let filled = 0; filled < bytes.length; )
+			for (let filled = 0; filled < bytes.length;)
 				filled += (await readInto(this.#file, bytes, filled, bytes.length - filled, offset + filled)).bytesRead;
 			return bytes;
 		} finally {

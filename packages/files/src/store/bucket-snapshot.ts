@@ -92,7 +92,7 @@ export class BucketSnapshot {
 		const checkMarker = markerChecker(name);
 		const newest = new Map<string, Version>();
 		const yielded = new WeakSet<Version>();
-		for (let [key, id]: (string | undefined)[] = []; ; ) {
+		for (let [key, id]: (string | undefined)[] = []; ;) {
 			const query = { ...wanted, "encoding-type": "url", "key-marker": key, "version-id-marker": id, versions: "" };
 			const page = await this.#get(query, idleTimer);
 			checkPage(name, page);

@@ -68,7 +68,7 @@ async function* pagesOf(
 ): AsyncGenerator<string> {
 	const name = `s3://${bucket}/${prefix}`;
 	const checkMarker = markerChecker(name);
-	for (let [token, count]: [string | undefined, number] = [undefined, 0]; ; ) {
+	for (let [token, count]: [string | undefined, number] = [undefined, 0]; ;) {
 		const query = { "continuation-token": token, delimiter, "encoding-type": "url", "list-type": 2 };
 		const page = fileInStore({ bucket, key: "", query: { ...query, "max-keys": maxKeys, prefix } });
 		const text: string = await withConnection(name, { signal, heard }, async () =>

@@ -158,7 +158,7 @@ class RequestMessage {
 	readonly #fields: [field: number, value: number | Uint8Array][] = [];
 
 	constructor(bytes: Uint8Array) {
-		for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
+		for (const reader = new BinaryReader(bytes); reader.pos < reader.len;) {
 			const [field, type] = reader.tag();
 			if (type === WireType.Varint) this.#fields.push([field, Number(reader.uint64())]);
 			else if (type === WireType.LengthDelimited) this.#fields.push([field, reader.bytes()]);

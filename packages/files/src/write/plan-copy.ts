@@ -66,7 +66,7 @@ export async function planCopy(sources: readonly string[], target: string, setti
  */
 export function inStages<T extends Copy>(copies: readonly T[]): T[][] {
 	const stages: T[][] = [];
-	for (let rest = [...copies]; rest.length > 0; ) {
+	for (let rest = [...copies]; rest.length > 0;) {
 		const unread = new Set(rest.map(({ from }) => identityOf(from)));
 		const waiting = new Set(rest.filter(({ to }) => unread.has(identityOf(to))));
 		// Only copies of files onto themselves are left.

@@ -105,7 +105,7 @@ export class WrittenFile implements AsyncDisposable {
 	async #add(bytes: Uint8Array): Promise<void> {
 		this.#check();
 		recordUse(this.#address, "written", bytes.length);
-		for (let at = 0; at < bytes.length; ) {
+		for (let at = 0; at < bytes.length;) {
 			const length = this.#options.draft.partLength(this.#index);
 			if (this.#filled === length) await this.#send();
 			else {

@@ -29,7 +29,7 @@ export function readValue(bytes: Uint8Array, depth = 0): unknown {
 /** The fields of a message in order, with the content of the length-delimited ones. */
 function fieldsOf(bytes: Uint8Array): [number: number, content: Uint8Array | undefined][] {
 	const fields: [number, Uint8Array | undefined][] = [];
-	for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
+	for (const reader = new BinaryReader(bytes); reader.pos < reader.len;) {
 		const [number, kind] = reader.tag();
 		fields.push([number, kind === LENGTH_DELIMITED ? reader.bytes() : void reader.skip(kind)]);
 	}

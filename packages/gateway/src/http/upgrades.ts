@@ -19,7 +19,8 @@ export function refuseUpgrade(socket: Duplex, error: unknown): void {
 }
 
 /** The server that has accepted the request. */
-export const serverOf = ({ socket }: IncomingMessage): Server | undefined => (socket as { server?: Server }).server;
+export const serverOf = ({ socket }: IncomingMessage): Server | undefined =>
+	(socket.server ?? undefined) as Server | undefined;
 
 /**
  * Gives a request back to its server as a plain one, as if there were no listener for upgrades. Java's HTTP client and

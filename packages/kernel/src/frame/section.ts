@@ -86,7 +86,7 @@ export function eachSection(
 	visit: (tag: number, content: Uint8Array, flags: number) => void,
 ): void {
 	const end = at + HEADER_BYTES + frameSections(view, at);
-	for (let position = at + HEADER_BYTES; position < end; ) {
+	for (let position = at + HEADER_BYTES; position < end;) {
 		const next = endOfSection(view, position, end);
 		const tag = view.getUint8(position);
 		if (isKnown(tag)) visit(tag, bytes.subarray(position + SECTION_HEADER_BYTES, next), view.getUint8(position + 1));
@@ -111,7 +111,7 @@ function endOfSection(view: DataView, position: number, end: number): number {
 export function findSection(bytes: Uint8Array, view: DataView, at: number, tag: SectionTag): Uint8Array | undefined {
 	let found: Uint8Array | undefined;
 	const end = at + HEADER_BYTES + frameSections(view, at);
-	for (let position = at + HEADER_BYTES; position < end; ) {
+	for (let position = at + HEADER_BYTES; position < end;) {
 		const next = endOfSection(view, position, end);
 		if (view.getUint8(position) === tag) found = bytes.subarray(position + SECTION_HEADER_BYTES, next);
 		position = next;

@@ -134,7 +134,7 @@ const PART = /\s*(\d+(?:[.,]\d+)?(?:e\d+)?)\s*([a-z]*)/iy;
 function readAmounts(text: string): readonly Part[] | undefined {
 	const written = text.trim();
 	const parts: Part[] = [];
-	for (PART.lastIndex = 0; PART.lastIndex < written.length; ) {
+	for (PART.lastIndex = 0; PART.lastIndex < written.length;) {
 		const match = PART.exec(written);
 		if (match === null) return undefined;
 		parts.push({ amount: Number(match[1]!.replace(",", ".")), unit: match[2]! });

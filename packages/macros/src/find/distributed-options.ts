@@ -1,9 +1,11 @@
 /** Reads what a `distributed(…)` call says about the identity of its function, as far as the syntax shows it. */
-import type { Argument, CallExpression, Expression, ObjectProperty } from "oxc-parser";
+import type { Argument, CallExpression, Expression, ObjectMethodProperty, ObjectProperty } from "oxc-parser";
 import type { ParsedModule } from "../source/parse-module.js";
 import type { Span } from "../source/position.js";
 import { macroError } from "../source/position.js";
 import { unwrapExpression } from "../source/syntax-node.js";
+
+type Property = ObjectProperty | ObjectMethodProperty;
 
 export interface StatedIdentity {
 	/** The `id`, if it is a string literal. */
@@ -27,11 +29,11 @@ export function wantsCheckpoints(options: Argument | undefined): boolean {
 	return value?.type === "Literal" && value.value === true;
 }
 
-function findOption(options: Argument | undefined, name: string): ObjectProperty | undefined {
+function findOption(options: Argument | undefined, name: string): Property | undefined {
 	if (options === undefined || options.type === "SpreadElement") return undefined;
 	const object = unwrapExpression(options);
 	if (object.type !== "ObjectExpression") return undefined;
-	return object.properties.find((one): one is ObjectProperty => one.type === "Property" && keyName(one) === name);
+	return object.properties.find((one): one is Property => one.type === "Property" && keyName(one) === name);
 }
 
 /** The function that a call marks. Undefined for `distributed()` and `distributed({…})`, which create decorators. */
@@ -46,7 +48,7 @@ export function markedFunction(call: CallExpression): Argument | undefined {
 export const callOptions = (call: CallExpression): Argument | undefined =>
 	call.arguments.length > 1 ? call.arguments[0] : undefined;
 
-function keyName({ key, computed }: ObjectProperty): string | undefined {
+function keyName({ key, computed }: Property): string | undefined {
 	if (key.type === "Literal") return String(key.value);
 	return !computed && key.type === "Identifier" ? key.name : undefined;
 }

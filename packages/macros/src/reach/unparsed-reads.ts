@@ -47,7 +47,7 @@ export function findUnparsedReads(
 	for (const { node } of run) find(node, (one) => addVariable(one, parsers, receivers));
 	const parsing = new Set<string>();
 	const parses = (node: SyntaxNode): boolean => isParse(node, parsers, receivers) || parsing.has(calledName(node));
-	for (let before = -1; before !== parsing.size; ) {
+	for (let before = -1; before !== parsing.size;) {
 		before = parsing.size;
 		for (const { node, names } of run) if (find(node, parses)) for (const name of names) parsing.add(name);
 	}
@@ -80,7 +80,7 @@ export function findUnparsedReads(
 /** The names that hold a parser, or create one. They are matched across modules by name. */
 function findParsers(units: readonly SliceUnit[]): ReadonlySet<string> {
 	const parsers = new Set(namesFrom(units, PARSERS));
-	for (let before = -1; before !== parsers.size; ) {
+	for (let before = -1; before !== parsers.size;) {
 		before = parsers.size;
 		for (const { node, names, needs } of units) {
 			if (![...needs].some((name) => parsers.has(name))) continue;

@@ -75,7 +75,7 @@ function keepConfiguring(units: readonly SliceUnit[], kept: Set<SliceUnit>, decl
 		const source = sourceOf(name, declaring);
 		return source !== undefined && [...kept].some((unit) => importSource(unit) === source);
 	};
-	for (let before = -1; before !== kept.size; ) {
+	for (let before = -1; before !== kept.size;) {
 		before = kept.size;
 		for (const unit of units) {
 			if (unit.kind !== "statement" || kept.has(unit)) continue;

@@ -138,7 +138,7 @@ function programUnits({ units, needed, isRoot, works }: ProgramInput): ReadonlyS
 	const names = new Set<string>();
 	const state = new Set([...needed].filter(isState).flatMap((unit) => [...unit.names]));
 	const candidates = new Set(units.filter((unit) => isEvaluated(unit) && !isRoot(unit)));
-	for (let before = -1; before !== names.size + work.size; ) {
+	for (let before = -1; before !== names.size + work.size;) {
 		before = names.size + work.size;
 		for (const unit of candidates) {
 			const isWork = works(unit) || mentions(unit, names) || (calls(unit.node, LISTENS) && !mentions(unit, state));

@@ -28,7 +28,7 @@ export class ArgumentValues {
 		this.#reads = (node, parent) => reads(node, parent) || readsParsed(node, hasCommander);
 		this.#hasDefaults = hasCommander || /\bdefaults?\s*[:(]|["']cac["']/.test(code);
 		this.names = new Set(imported);
-		for (let before = -1; before !== this.names.size; ) {
+		for (let before = -1; before !== this.names.size;) {
 			before = this.names.size;
 			for (const { kind, node, names, needs } of units.filter(isEvaluated)) {
 				if (!this.dependsOn(node)) continue;

@@ -31,7 +31,7 @@ function findNode(file: ts.SourceFile, { start, end }: Span, accepts: (node: ts.
 /** Searches by halves, because a file may have thousands of functions. */
 function statementAt({ statements }: ts.SourceFile, offset: number): ts.Statement | undefined {
 	let low = 0;
-	for (let high = statements.length; low < high; ) {
+	for (let high = statements.length; low < high;) {
 		const middle = (low + high) >> 1;
 		if (statements[middle]!.end <= offset) low = middle + 1;
 		else high = middle;

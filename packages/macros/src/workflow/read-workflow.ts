@@ -208,7 +208,7 @@ const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/-]/g, 
 /** The nodes from the module to the one at this position, which is the last one. */
 function pathTo(program: SyntaxNode, { start, end }: Span): SyntaxNode[] {
 	const path: SyntaxNode[] = [];
-	for (let node: SyntaxNode | undefined = program; node !== undefined; ) {
+	for (let node: SyntaxNode | undefined = program; node !== undefined;) {
 		path.push(node);
 		if (node.start === start && node.end === end && node !== program) return path;
 		let inner: SyntaxNode | undefined;

@@ -153,7 +153,8 @@ function startThreads<L extends HostedChannel>(
 			disposal: disposal.end,
 		};
 		const transferList = [opening.port, disposal.end.port, ...(program === undefined ? [] : [program.input])];
-		piscina.run({ ...opening, isOpen }, { transferList }).then(
+		// Piscina takes a list, but derives its type from the wrong overload of `postMessage`.
+		piscina.run({ ...opening, isOpen }, { transferList: transferList as never }).then(
 			(threadId: number) => {
 				const [worker] = piscina.threads;
 				if (worker?.threadId === threadId) watch(worker, channel, ended);

@@ -129,7 +129,7 @@ export class RingWriter {
 	*pending(): Generator<number> {
 		const { memory } = this;
 		this.#head = Atomics.load(memory.words, WORD.head);
-		for (let position = this.#head; position !== this.#published; ) {
+		for (let position = this.#head; position !== this.#published;) {
 			const at = this.offsetOf(position);
 			const length = frameLength(memory.view, at);
 			if (length !== 0) yield position;

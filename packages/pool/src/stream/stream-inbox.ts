@@ -121,7 +121,7 @@ export class StreamInbox implements AsyncIterableIterator<unknown, unknown> {
 		if (start === end && frameRemaining(view, frame.start) > 0)
 			throw new SkeinError("SKEIN_LINK_FRAME", "a frame of a stream arrived without its values");
 		const attachedBytes = sizeOf(attachments);
-		for (let at = start; at < end; ) {
+		for (let at = start; at < end;) {
 			const head = end - at < LENGTH_BYTES ? end : view.getUint32(at, true);
 			const isTyped = head >= TYPED_VALUE;
 			const length = isTyped ? head - TYPED_VALUE : head;

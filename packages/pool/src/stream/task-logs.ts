@@ -87,7 +87,7 @@ class TaskLogs {
 	#add(output: Output, text: string): void {
 		const { clock, since, reported } = this.#options;
 		const at = clock.now() - since;
-		for (let from = 0; from < text.length; ) {
+		for (let from = 0; from < text.length;) {
 			const to = pieceEnd(text, from);
 			this.#sender.add({ output, text: text.slice(from, to), at, reports: reported(), dropped: 0 });
 			from = to;

@@ -83,7 +83,7 @@ const clock = new Int32Array(new SharedArrayBuffer(4));
 
 function writeAll(descriptor: number, bytes: Uint8Array, lock: Int32Array): void {
 	acquire(lock);
-	for (let written = 0; written < bytes.length; ) {
+	for (let written = 0; written < bytes.length;) {
 		try {
 			written += writeSync(descriptor, bytes, written);
 		} catch (error) {

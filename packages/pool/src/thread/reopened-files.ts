@@ -141,7 +141,7 @@ function writeIfEqual(file: ReopenedFile, bytes: Buffer, position: number, sourc
 	// The program's own pipe may not have got this far. It will write the same bytes there if both copy a file.
 	if (!isCopy) file.onAppend();
 	withFile(file, (fd) => {
-		for (let at = found.length; at < bytes.length; ) at += writeSync(fd, bytes, at, bytes.length - at, position + at);
+		for (let at = found.length; at < bytes.length;) at += writeSync(fd, bytes, at, bytes.length - at, position + at);
 	});
 	return true;
 }

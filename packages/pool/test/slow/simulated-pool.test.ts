@@ -2,7 +2,7 @@
 // messages are delivered one by one in an order that fast-check chooses. Threads die between any two messages, and in
 // the middle of a batch.
 import { FrameKind } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import type { RingMemory } from "../../src/ring/ring-memory.js";
 import { currentWorld, SimulatedCalls, type Task, VALUES } from "../simulated-calls.js";

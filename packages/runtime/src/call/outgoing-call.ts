@@ -28,15 +28,7 @@ import type { CallPlan } from "./call-plan.js";
 import type { PeerWindow } from "./link-window.js";
 
 export type CallState =
-	| "pending"
-	| "dialling"
-	| "queued"
-	| "remote"
-	| "local"
-	| "relayed"
-	| "inDoubt"
-	| "returned"
-	| "done";
+	"pending" | "dialling" | "queued" | "remote" | "local" | "relayed" | "inDoubt" | "returned" | "done";
 
 /** The call as its own methods see it. Others read plain fields, because a getter is one more function for each call. */
 type MutableCall = { -readonly [Field in keyof OutgoingCall]: OutgoingCall[Field] };

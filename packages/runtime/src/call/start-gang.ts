@@ -47,7 +47,7 @@ async function startLater(caller: Caller, members: readonly Member[], first: Pro
 	for (const { call } of members)
 		call.ownExtras().waiting = () => ({ summary: "its gang is waiting for a kept result", scores: {}, rejections: {} });
 	// A result may be lost while another one is computed.
-	for (let waits: Promise<unknown> | undefined = first; waits !== undefined; ) {
+	for (let waits: Promise<unknown> | undefined = first; waits !== undefined;) {
 		await Promise.race([waits, ended]);
 		if (members.some(({ call }) => call.state === "done" || call.abortAsked))
 			throw new SkeinError("SKEIN_TASK_CANCELLED", "another member of the gang ended before all members were placed");

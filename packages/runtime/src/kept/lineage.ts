@@ -88,7 +88,7 @@ export class Lineage implements Recipe {
 		const { entry, args, spawn } = this.#options;
 		const borrowed = new Map<string, Borrowed>();
 		try {
-			for (let losses = 0; ; ) {
+			for (let losses = 0; ;) {
 				for (const input of this.#inputs)
 					if (borrowed.get(input.id)?.value.isFreed !== false) borrowed.set(input.id, this.#borrow(input));
 				const values = new Map(Array.from(borrowed, ([id, { value }]) => [id, value]));

@@ -113,7 +113,7 @@ export class ChunkSender {
 		// Only plain data is certain not to fail the others, and to be there if it has to be sent again.
 		const isPlain = this.#omitsItem || packer.add(items[0]);
 		packer.clear();
-		for (let at = 1; isPlain && at < items.length && packer.add(this.#omitsItem ? undefined : items[at]); ) at += 1;
+		for (let at = 1; isPlain && at < items.length && packer.add(this.#omitsItem ? undefined : items[at]);) at += 1;
 		return { count: 1 + packer.count, first: items[0], packed: packer.bytes() };
 	}
 

@@ -1,6 +1,6 @@
 // Tests calls over links and threads to which anything may happen at any time: see calls-run.ts.
 import { JoinError } from "@skein/kernel";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, describe, expect, it } from "vitest";
 import { AGAIN, CallsRun, FAILS, RETRIES, type RunLink, run, step } from "../calls-run.js";
 import { SimulatedCluster } from "../simulated-cluster.js";

@@ -2,7 +2,7 @@
 // ledgers and links are the real ones, and a seed decides what happens next.
 import { registerFunction } from "@skein/registry";
 import { createSeededRandom } from "@skein/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type CountedCall, SimulatedCluster, type SimulatedNode } from "../simulated-cluster.js";
 

@@ -3,7 +3,7 @@
 // happens next.
 import { registerFunction } from "@skein/registry";
 import { createScheduler } from "@skein/scheduler";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, it, vi } from "vitest";
 import { CountedCall, SimulatedCluster, type SimulatedNode } from "../simulated-cluster.js";
 

@@ -1,7 +1,7 @@
 // Tests real streams between nodes over links and threads whose every step fast-check chooses: links are cut, dialled
 // again and full, threads die, and readers leave, abort or are slow, in any order.
 import { registerFunction } from "@skein/registry";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Outcome } from "../../src/call/task-handle.js";
 import type { StreamHandle } from "../../src/stream/stream-handle.js";

@@ -1,6 +1,6 @@
 import type { NodeView, PlacementRequest } from "@skein/kernel";
 import { createClusterState, createScheduler } from "@skein/scheduler";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { nodes, request, statusChange } from "../arbitraries.js";
 import { node } from "../nodes.js";

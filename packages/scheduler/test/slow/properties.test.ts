@@ -1,6 +1,6 @@
 import type { NodeSelectorTerm, NodeView, Placement, PlacementRequest } from "@skein/kernel";
 import { createScheduler } from "@skein/scheduler";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { nodes, request, toleration } from "../arbitraries.js";
 import { deepFreeze } from "../nodes.js";

@@ -15,7 +15,7 @@ export const problemsOf = (runs: readonly FoundRun[]): readonly string[] => [
 
 /** Stays pending if there is none. */
 export async function findStuckRun({ outside, runs }: SimulatedCluster): Promise<Error> {
-	for (let since = new Map<string, number>(); ; ) {
+	for (let since = new Map<string, number>(); ;) {
 		await wait(outside, POLL_MS);
 		const stopped = (await runs.openRuns()).filter(hasProblem);
 		const now = outside.now();

@@ -10,7 +10,7 @@ const MIN_SKIP_MS = 60_000;
 /** Runs until the cluster's time stops. */
 export async function skipTime(cluster: SimulatedCluster, calls: ProgramCalls): Promise<never> {
 	const { outside, runs } = cluster;
-	for (let before: string | undefined; ; ) {
+	for (let before: string | undefined; ;) {
 		await wait(outside, POLL_MS);
 		const open = calls.awaitsRun && calls.unsettled().length === 0 ? await runs.openRuns() : [];
 		// A result or a signal may be in flight, so two polls must see the same.

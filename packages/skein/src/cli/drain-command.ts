@@ -185,7 +185,7 @@ class DrainedNode {
 	/** Whether the node stopped running calls, or left, within the time. */
 	async isIdle(milliseconds: number | undefined): Promise<boolean> {
 		const start = realClock.now();
-		for (let idle = false; ; ) {
+		for (let idle = false; ;) {
 			const { actors, calls } = await this.#remains();
 			this.actors = actors;
 			// One check is not enough, because a call that was placed earlier may still have been in flight.

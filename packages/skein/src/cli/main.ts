@@ -230,4 +230,4 @@ try {
 	process.exitCode = 2;
 }
 // The channel to a parent process would keep this one alive. By now all work is done, or has failed.
-if (process.connected) process.disconnect();
+if (process.connected) process.disconnect!();

@@ -5,13 +5,7 @@ import { SkeinError } from "@skein/kernel";
 export const giveEnd: unique symbol = Symbol.for("skein.end");
 
 export type EndKind =
-	| "sender"
-	| "receiver"
-	| "oneshot-sender"
-	| "oneshot-receiver"
-	| "watch-sender"
-	| "watch-receiver"
-	| "token";
+	"sender" | "receiver" | "oneshot-sender" | "oneshot-receiver" | "watch-sender" | "watch-receiver" | "token";
 
 export interface TransferredEnd {
 	readonly kind: EndKind;

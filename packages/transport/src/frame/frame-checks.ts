@@ -67,7 +67,7 @@ const refuse = (message: string, details: Readonly<Record<string, unknown>>): Sk
  */
 export function checkRun(bytes: Uint8Array, start: number, end: number, limit: number): void {
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-	for (let at = start; at < end; ) {
+	for (let at = start; at < end;) {
 		const length = Math.max(HEADER_BYTES, frameLength(view, at));
 		if (length > limit) throw createTooLongError(length, limit);
 		at += length;

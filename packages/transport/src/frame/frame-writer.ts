@@ -121,7 +121,7 @@ class Writer implements FrameWriter {
 	append(bytes: Uint8Array, start: number, end: number): boolean {
 		if (bytes !== this.source.bytes) this.source = frameIn(bytes);
 		const { source } = this;
-		for (let at = start; at < end; ) {
+		for (let at = start; at < end;) {
 			const next = Math.min(at + Math.max(frameLength(source.view, at), HEADER_BYTES), end);
 			source.start = at;
 			if (next - at <= MAX_COPY_BYTES) this.gatherFrame(source, next - at);

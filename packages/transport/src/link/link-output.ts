@@ -184,7 +184,7 @@ class BulkSender {
 	/** Takes whole frames. `tail` holds further pieces of the last one. */
 	send(bytes: Uint8Array, start: number, end: number, tail: readonly Uint8Array[] = []): void {
 		const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-		for (let at = start; at < end; ) {
+		for (let at = start; at < end;) {
 			const length = frameLength(view, at);
 			const next = Math.min(at + length, end);
 			const queue = this.#queueOf(frameKind(view, at), frameCall(view, at));

@@ -51,7 +51,7 @@ const decoders: readonly { readonly name: string; readonly samples: readonly Buf
 						delivered += parts.close()?.length ?? 0;
 					},
 				});
-				for (let at = 0; at < bytes.length; ) {
+				for (let at = 0; at < bytes.length;) {
 					const room = random.integer(2) === 0 ? undefined : reader.findReadBuffer();
 					const max = Math.min(room?.length ?? bytes.length, 1 + random.integer(random.integer(2) === 0 ? 40 : 400));
 					const chunk = bytes.subarray(at, at + max);

@@ -20,7 +20,7 @@ function damage(bytes: Buffer, random: SeededRandom): Buffer {
 }
 
 function feedInPieces(stream: FakeStream, bytes: Buffer, random: SeededRandom): void {
-	for (let at = 0; at < bytes.length; ) {
+	for (let at = 0; at < bytes.length;) {
 		const to = at + 1 + random.integer(random.integer(3) === 0 ? 8 : 400);
 		stream.feed(bytes.subarray(at, to));
 		at = to;

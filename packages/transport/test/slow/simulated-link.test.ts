@@ -12,7 +12,7 @@ import {
 } from "@skein/kernel";
 import { createVirtualClock, type VirtualClock } from "@skein/testkit";
 import { type ByteStream, createStreamTransport, defaultLinkLimits } from "@skein/transport";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { callFrame, createSetup, settle } from "../support/node.js";
 import { createSimulatedWire, type SimulatedWire, type WireEnd } from "../support/simulated-wire.js";
@@ -133,7 +133,7 @@ class Talk {
 
 	/** Lets everything that is on its way arrive. */
 	async finish(): Promise<void> {
-		for (let moved = true; moved; ) {
+		for (let moved = true; moved;) {
 			moved = false;
 			for (const { end } of this.sides) while (end.arrive(10_000)) moved = true;
 			await settle();

@@ -102,7 +102,7 @@ class Fake implements FakeStream {
 		const bytes = this.numbering.number(unnumbered);
 		const chunk = new Uint8Array(8 + options.chunk).subarray(8);
 		const seen = { inPlace: 0, copied: 0 };
-		for (let at = 0; at < bytes.length && !this.isDestroyed; ) {
+		for (let at = 0; at < bytes.length && !this.isDestroyed;) {
 			const room = this.room();
 			const target = room ?? chunk;
 			const size = Math.min(target.length, options.most, bytes.length - at);

@@ -26,7 +26,7 @@ export function createFrameNumbering(greeted: boolean): FrameNumbering {
 	return {
 		number(chunk) {
 			const bytes = Uint8Array.from(chunk);
-			for (let at = 0; at < bytes.length; ) {
+			for (let at = 0; at < bytes.length;) {
 				if (passed < HEADER_BYTES) {
 					header[passed] = bytes[at]!;
 					if (passed === FLAGS && mode === "frames") {

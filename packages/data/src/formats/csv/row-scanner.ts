@@ -82,7 +82,7 @@ export class RowScanner {
 		const { separator, trim } = this.#dialect;
 		let lineEnd = firstLineEnd;
 		this.count = 0;
-		for (let at = this.start; at <= lineEnd; ) {
+		for (let at = this.start; at <= lineEnd;) {
 			let quoted: string | undefined;
 			if (this.#quote < at) this.#quote = this.#find('"', at);
 			if (this.#quote < lineEnd && afterSpaces(text, at) === this.#quote) {

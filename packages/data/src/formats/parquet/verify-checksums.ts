@@ -9,7 +9,7 @@ export function verifyChecksums(bytes: ArrayBuffer, start: number, chunks: reado
 		const offset = Number(chunk.dictionary_page_offset || chunk.data_page_offset) - start;
 		const end = offset + Number(chunk.total_compressed_size);
 		if (offset < 0 || end > bytes.byteLength) continue;
-		for (const reader = { view: new DataView(bytes), offset }; reader.offset < end - 1; ) {
+		for (const reader = { view: new DataView(bytes), offset }; reader.offset < end - 1;) {
 			const { field_3: length, field_4: checksum } = deserializeTCompactProtocol(reader);
 			const page = new Uint8Array(bytes, reader.offset, length);
 			if (checksum !== undefined && crc32(page) !== checksum >>> 0)
