@@ -22,7 +22,7 @@ const everyProject = {
 		AWS_ENDPOINT_URL_SSO_OIDC: "none",
 		AWS_CONFIG_FILE: "/dev/null",
 		AWS_SHARED_CREDENTIALS_FILE: "/dev/null",
-		// With this variable, each process of Node 20 parses all root certificates as it starts, which triples that time.
+		// With this variable, each process parses all root certificates as it starts, which triples that time.
 		// Only npm needs them, and `runCommand` gives them back to it.
 		NODE_EXTRA_CA_CERTS: "",
 		REGISTRY_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? "",

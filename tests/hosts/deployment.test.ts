@@ -46,7 +46,7 @@ beforeAll(async () => {
 	writeFileSync(join(program, "package.json"), '{ "name": "my-app", "version": "1.0.0", "type": "module" }');
 	const install = ["install", "--package-lock-only", "--prefer-offline", "--no-audit", "./skein-0.4.0.tgz"];
 	expect(await runCommand("npm", install, { cwd: program })).toMatchObject({ code: 0 });
-	// `npm run test:image` gives one with Debian and Node 24.
+	// `npm run test:image` gives one with Debian and Node 26.
 	const root = process.env.SKEIN_TEST_ROOT ?? join(folder, "root");
 	image = buildImage(deployed("Dockerfile"), program, root);
 }, 120_000);

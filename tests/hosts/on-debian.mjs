@@ -1,6 +1,6 @@
 // @ts-check
 /**
- * `npm run test:image` runs the tests of `deploy/` once more, as root, with an image as the Dockerfile names it: Debian, and Node 24 in
+ * `npm run test:image` runs the tests of `deploy/` once more, as root, with an image as the Dockerfile names it: Debian, and Node 26 in
  * `/usr/local`. Debian's own installer and npm fetch the files, which takes about two minutes.
  */
 import { spawnSync } from "node:child_process";
@@ -16,8 +16,8 @@ chmodSync(root, 0o755);
 const run = (/** @type {string} */ program, /** @type {string[]} */ ...args) =>
 	spawnSync(program, args, { stdio: "inherit", env: { ...process.env, SKEIN_TEST_ROOT: root } }).status === 0;
 const passed =
-	run("debootstrap", "--variant=minbase", "bookworm", root) &&
-	run("npm", "install", "--global", "--prefix", join(root, "usr/local"), "node@24", "npm@11") &&
+	run("debootstrap", "--variant=minbase", "--include=libatomic1", "bookworm", root) &&
+	run("npm", "install", "--global", "--prefix", join(root, "usr/local"), "node@26", "npm@11") &&
 	run("npx", "vitest", "run", "tests/hosts/deployment.test.ts");
 rmSync(root, { recursive: true });
 process.exitCode = passed ? 0 : 1;

@@ -1,4 +1,4 @@
-// Builds a server with each framework, removes the project, and asks the server. The frameworks come from a registry, and need Node 22 or newer.
+// Builds a server with each framework, removes the project, and asks the server. The frameworks come from a registry.
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
@@ -12,8 +12,7 @@ import { ANSWER, FRAMEWORKS, type FrameworkProject, NO_TELEMETRY, STORED } from 
 it.for(Object.entries(FRAMEWORKS))(
 	"a server that %s has built runs from its output alone, resumes a workflow without a request, and handles queued tells at SIGTERM",
 	{ timeout: 1_200_000 },
-	async ([, framework], context) => {
-		if (Number.parseInt(process.versions.node, 10) < 22) context.skip("needs Node 22");
+	async ([, framework]) => {
 		const page = readFileSync(join(ROOT, "docs/FRAMEWORKS.md"), "utf8");
 		for (const command of framework.build) expect(page).toContain(command);
 		const cwd = mkdtempSync(join(tmpdir(), "skein-server-"));

@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { satisfies } from "semver";
 import { explore } from "skein/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { runCommand } from "../support/run-command.js";
@@ -32,17 +33,17 @@ async function traceRuns(): Promise<string> {
 	return runs.join("\n");
 }
 
-/** Returns one executable for each version of Node on the PATH, except the version that runs this test. */
-async function otherNodes(): Promise<string[]> {
+/** Returns one executable for each version of Node on the PATH that Skein accepts. */
+async function supportedNodes(): Promise<string[]> {
 	const found = (process.env.PATH ?? "").split(delimiter).map((folder) => join(folder, "node"));
 	const versions = new Map<string, string>();
 	for (const node of found.filter((file) => existsSync(file)))
 		versions.set((await runCommand(node, ["--version"])).stdout.trim(), node);
-	versions.delete(process.version);
-	return [...versions.values()];
+	const { engines } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
+	return [...versions].flatMap(([version, node]) => (satisfies(version, engines.node) ? node : []));
 }
 
-/** Runs this file on another Node, and returns the events that it writes. */
+/** Runs this file in another process, and returns the events that it writes. */
 async function eventsOn(node: string): Promise<string> {
 	const folder = mkdtempSync(join(tmpdir(), "skein-hashes-"));
 	onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -66,5 +67,5 @@ it("the same seed gives the same events, from the first run on and on each Node"
 	const { SKEIN_TEST_HASH_FILE: file } = process.env;
 	const events = first.hash + message + trace;
 	if (file !== undefined) writeFileSync(file, events);
-	else for (const node of await otherNodes()) expect(await eventsOn(node), node).toBe(events);
+	else for (const node of await supportedNodes()) expect(await eventsOn(node), node).toBe(events);
 });

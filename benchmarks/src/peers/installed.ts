@@ -13,7 +13,7 @@ const QUEUE_PEERS = join(PEERS, "../skein-queue-peers");
 const ACTOR_PEERS = join(PEERS, "../skein-actor-peers");
 
 const ACTOR_PACKAGES = ["xstate@5", "nact@7"];
-const QUEUE_PACKAGES = ["@dbos-inc/dbos-sdk@5", "graphile-worker@0.17"];
+const QUEUE_PACKAGES = ["@dbos-inc/dbos-sdk@5", "graphile-worker@0.18"];
 const PROGRAMS = ["temporalio-cli=1.7"];
 const PACKAGES = ["@temporalio/client@1", "@temporalio/worker@1", "@temporalio/workflow@1"];
 

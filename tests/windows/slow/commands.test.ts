@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { fixture } from "../../support/start-node.js";
 import { useWindows, type WindowsProcess } from "../use-windows.js";
 
-const { skein, node, path } = useWindows("ts-morph@28");
+const { skein, node, path } = useWindows("ts-morph@29");
 
 async function outputOf({ ended }: WindowsProcess, expectedCode = 0): Promise<string> {
 	const { code, output } = await ended;
