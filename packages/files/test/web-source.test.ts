@@ -23,7 +23,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 // This loads `fetch`, and with it the default dispatcher.
 new Headers();
-const DISPATCHER = Symbol.for("undici.globalDispatcher.1");
+const DISPATCHER = Symbol.for("undici.globalDispatcher.2");
 const agent = Reflect.get(globalThis, DISPATCHER);
 const configureFetch = () => Reflect.set(globalThis, DISPATCHER, new agent.constructor({ connect: { ca: [] } }));
 afterEach(() => void Reflect.set(globalThis, DISPATCHER, agent));

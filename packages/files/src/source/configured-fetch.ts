@@ -8,16 +8,19 @@ interface Dispatcher {
 	dispatch(options: object, handler: Handler): boolean;
 }
 
+/** Has the methods of one of undici's two interfaces. Node 26 uses the second. */
 interface Handler {
 	/** @param fields names and values in turn */
 	onHeaders?(status: number, fields: Buffer[], ...rest: unknown[]): boolean;
+	/** `fetch` reads `rawHeaders` if it is a list of fields, and otherwise `headers`. */
+	onResponseStart?(controller: { rawHeaders?: unknown }, status: number, headers: object, ...rest: unknown[]): void;
 }
 
 export const isFetchConfigured = (): boolean =>
 	isFetchReplaced() ||
 	process.env.NODE_USE_ENV_PROXY !== undefined ||
 	hasSubscribers("undici:request:create") ||
-	![dispatcherOf(1), dispatcherOf(2)].every(isDefault);
+	![dispatcherOf(1), dispatcherOf(2)].every((one) => isDefault(one) || isAdapter(one));
 
 /** Has the value of `Content-Encoding` if `withoutDecoding` has hidden that from `fetch`. */
 export const UNDECODED_HEADER = "x-skein-content-encoding";
@@ -30,20 +33,32 @@ export const withoutDecoding = (): object => (isFetchReplaced() ? {} : { dispatc
 
 const hidingEncoding: Dispatcher = {
 	dispatch(options, handler) {
-		const { onHeaders } = handler;
+		const { onHeaders, onResponseStart } = handler;
+		if (onResponseStart !== undefined)
+			handler.onResponseStart = (controller, status, headers, ...rest) => {
+				if (Array.isArray(controller.rawHeaders)) controller.rawHeaders = renamed(controller.rawHeaders);
+				const entries = Object.entries(headers).map(renamed);
+				onResponseStart.call(handler, controller, status, Object.fromEntries(entries), ...rest);
+			};
 		if (onHeaders === undefined) return (dispatcherOf(2) ?? dispatcherOf(1))!.dispatch(options, handler);
-		const renamed = (field: Buffer, index: number): Buffer =>
-			index % 2 === 0 && /^content-encoding$/i.test(String(field)) ? Buffer.from(UNDECODED_HEADER) : field;
-		handler.onHeaders = (status, fields, ...rest) => onHeaders.call(handler, status, fields.map(renamed), ...rest);
+		handler.onHeaders = (status, fields, ...rest) => onHeaders.call(handler, status, renamed(fields), ...rest);
 		return dispatcherOf(1)!.dispatch(options, handler);
 	},
 };
+
+const renamed = <T>(fields: readonly T[]): (T | Buffer)[] =>
+	fields.map((field, index) =>
+		index % 2 === 0 && /^content-encoding$/i.test(String(field)) ? Buffer.from(UNDECODED_HEADER) : field,
+	);
 
 const isFetchReplaced = (): boolean => !Function.prototype.toString.call(fetch).includes("internal/deps/undici");
 
 /** Undefined until `fetch` is loaded. @param version of undici's interface for handlers */
 const dispatcherOf = (version: number): Dispatcher | undefined =>
 	Reflect.get(globalThis, Symbol.for(`undici.globalDispatcher.${version}`));
+
+/** Whoever sets the dispatcher of the second interface also offers it through the first, in this wrapper. */
+const isAdapter = (dispatcher: Dispatcher | undefined): boolean => dispatcher?.constructor?.name === "Dispatcher1Wrapper";
 
 function isDefault(dispatcher: Dispatcher | undefined): boolean {
 	if (dispatcher === undefined) return true;
