@@ -23,8 +23,9 @@ const COMBINATORS: ReadonlyMap<string | null | undefined, Origin["kind"]> = new 
 const LIMITERS = /node_modules[\\/](?:p-limit|p-queue|bottleneck|async-mutex)[\\/]/;
 
 const keepSites = (_: Error, sites: NodeJS.CallSite[]): unknown => sites;
+/** An `async` frame only awaits the code that runs. Node 26 also adds these where the engine lets one promise adopt another. */
 const isShown = (site: NodeJS.CallSite): boolean =>
-	site.getFileName() !== "node:internal/promise_hooks" && site.getFunctionName() !== OWN_THEN;
+	!site.isAsync() && site.getFileName() !== "node:internal/promise_hooks" && site.getFunctionName() !== OWN_THEN;
 
 /** It has no stack, so its origin is `unknown`. */
 export const NO_TRACE: object = {};
