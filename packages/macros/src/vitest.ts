@@ -2,6 +2,7 @@
 import { fileURLToPath } from "node:url";
 import { createIdIndex } from "./id-index.js";
 import { isRuntimeBuild, isUserFile, nearestPackage, type PackageCache } from "./project/nearest-package.js";
+import { mayConcernUs } from "./scan-source.js";
 import { serveModules, THREADS, threadEnvironment, type ViteServer } from "./served/serve-modules.js";
 import { SLICE_QUERY, sliceAsked } from "./slice-query.js";
 import { transformSource } from "./transform-source.js";
@@ -13,7 +14,13 @@ export interface SkeinPlugin {
 	/** The type is `object`, so that it fits the configuration of vite as well as that of vitest. */
 	config(config?: object): object;
 	configureServer(server: object): void;
+	configureVitest?(context: object): void;
 	transform(code: string, id: string): { code: string; map: object } | undefined;
+}
+
+interface VitestContext {
+	/** From Vitest 5 on, which stores transformed modules between runs. It does not store those for which `key` returns false. */
+	defineCacheKeyGenerator?(key: (module: { id: string; sourceCode: string }) => false | undefined): void;
 }
 
 /** Vitest has vite load all packages, and then leaves these to Node itself. */
@@ -65,6 +72,12 @@ export function skein({ threads = false, stores }: VitestOptions = {}): SkeinPlu
 		},
 		configureServer(started) {
 			server = started as ViteServer;
+		},
+		configureVitest(context) {
+			// The result depends on more than the file: on its package, on the ids of other files, and on this run's socket.
+			(context as VitestContext).defineCacheKeyGenerator?.(({ id, sourceCode }) =>
+				sliceAsked(id) || mayConcernUs(sourceCode) ? false : undefined,
+			);
 		},
 		transform(this: { readonly environment?: { readonly name: string } }, code, id) {
 			const file = id.replace(/\?.*$/, "");
