@@ -22,21 +22,20 @@ interface Oxc {
 	readonly transformSync: typeof transform;
 }
 
-/** The newest syntax that the oldest supported Node can read. `using` is translated. */
-const TARGET = "es2022";
+/** The newest syntax that the oldest supported Node can read. */
+const TARGET = "es2026";
 const HELPER = /"@oxc-project\/runtime\/helpers\/(\w+)"/g;
 
 const require = createRequire(import.meta.url);
 
 /**
- * Functions that translated code calls. Only decorators and `using` need them with this target. In `dist` they are
+ * Functions that translated code calls. Only legacy decorators need them with this target. In `dist` they are
  * files of Skein.
  */
 const HELPERS: Readonly<Record<string, () => string>> = {
 	decorate: () => require.resolve("@oxc-project/runtime/helpers/decorate"),
 	decorateMetadata: () => require.resolve("@oxc-project/runtime/helpers/decorateMetadata"),
 	decorateParam: () => require.resolve("@oxc-project/runtime/helpers/decorateParam"),
-	usingCtx: () => require.resolve("@oxc-project/runtime/helpers/usingCtx"),
 };
 
 /** @throws SKEIN_MACRO_SYNTAX, SKEIN_MACRO_DECORATOR */
@@ -74,6 +73,8 @@ function optionsFor({ file, format, compilerOptions }: StripInput): TransformOpt
 		decorator: {
 			legacy: experimentalDecorators === true,
 			emitDecoratorMetadata: emitDecoratorMetadata === true,
+			// `lowerDecorators` translates standard decorators with the program's own compiler.
+			...(experimentalDecorators === true ? {} : { lower: false }),
 		},
 		jsx: jsxOf(compilerOptions),
 	};
