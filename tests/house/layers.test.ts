@@ -171,7 +171,7 @@ const violations: Violation[] = [
 function checkLayers(root: string) {
 	return runScript(
 		root,
-		"node_modules/dependency-cruiser/bin/dependency-cruise.mjs",
+		"node_modules/dependency-cruiser/bin/dependency-cruiser.mjs",
 		...["--config", join(repository, "tools/layers.config.mjs"), "--output-type", "err"],
 		...["packages/*/{src,test,bin}", "tests", "examples", "benchmarks"],
 	);

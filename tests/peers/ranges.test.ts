@@ -20,7 +20,7 @@ const UNDECLARED: Readonly<Record<string, string>> = {
 
 /** The ways in which the product's code names a package: imports, calls that load or resolve, and the advice to install it. */
 const NAMED =
-	/(?:^(?:import|export) [^\n"]*from "|^import "|\b(?:import|(?:__)?require[\w$]*|load(?:Client)?[\w$]*)\("|createRequire[\w$]*\([\w.]*\)(?:\.resolve)?\("|\b(?:require|meta)\.resolve\("|\bLIBRARY[\w$]* = "|npm install (?:--[\w-]+ )*)((?:@[\w-]+\/)?[a-z][\w-]*)(?=["/@`\\ ])/gm;
+	/(?:^(?:import|export) [^\n"]*from "|^import "|\b(?:import|(?:__)?require[\w$]*(?:\(\))?|load(?:Client)?[\w$]*)\("|createRequire[\w$]*\([\w.]*\)(?:\.resolve)?\("|\b(?:require|meta)\.resolve\("|\bLIBRARY[\w$]* = "|npm install (?:--[\w-]+ )*)((?:@[\w-]+\/)?[a-z][\w-]*)(?=["/@`\\ ])/gm;
 
 const lockedIn = (folder: string, name: string): string | undefined =>
 	JSON.parse(readFileSync(join(folder, "package-lock.json"), "utf8")).packages[`node_modules/${name}`]?.version;
