@@ -10,7 +10,7 @@ export const TRACED = "traced-files.js";
 /** Entries that no server loads. They would bring compilers into a deployment. */
 const TOOLS = /^(?:esbuild|rolldown|rollup|rspack|vite|vitest|webpack|jest|testing|extend-tests)$/;
 /** A package may have other files for `require` than for `import`. Tracers skip those that are not installed. */
-const REQUIRED = ["piscina", "oxc-resolver", "oxc-transform", "libsql", "koffi", "apache-arrow"];
+const REQUIRED = ["piscina", "oxc-resolver", "oxc-transform", "koffi", "apache-arrow"];
 const IMPORTED = ["pino", "pg", "redis", "koffi", "apache-arrow", "@aws-sdk/credential-provider-node"];
 
 /**

@@ -22,7 +22,6 @@ import { type CommandOptions, runCommand } from "../support/run-command.js";
 
 interface Manifest {
 	readonly dependencies: Readonly<Record<string, string>>;
-	readonly optionalDependencies: Readonly<Record<string, string>>;
 	readonly peerDependencies: Readonly<Record<string, string>>;
 	readonly peerDependenciesMeta: Readonly<Record<string, { readonly optional?: boolean }>>;
 }

@@ -52,8 +52,8 @@ it("the packed product declares each package that it loads, and loads each peer 
 			.filter((file) => /\.[cm]?js$/.test(file))
 			.flatMap((file) => [...readFileSync(join(dist, file), "utf8").matchAll(NAMED)].map(([, name]) => name!)),
 	);
-	const { dependencies, optionalDependencies, peerDependencies } = MANIFEST;
-	const known = { ...dependencies, ...optionalDependencies, ...peerDependencies, ...UNDECLARED };
+	const { dependencies, peerDependencies } = MANIFEST;
+	const known = { ...dependencies, ...peerDependencies, ...UNDECLARED };
 	expect([...loaded].filter((name) => !isBuiltin(name) && !(name in known))).toEqual([]);
 	expect(Object.keys({ ...peerDependencies, ...UNDECLARED }).filter((name) => !loaded.has(name))).toEqual([]);
 });

@@ -1,14 +1,8 @@
 /** Fills a store with copies of the finished and the sleeping run that `skein.ts` has stored. No process may have it open. */
 import { execFileSync } from "node:child_process";
-import { createRequire } from "node:module";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { postgresProgram } from "./servers.js";
-
-interface Database {
-	exec(sql: string): void;
-	prepare(sql: string): { all(): Record<string, unknown>[] };
-	close(): void;
-}
 
 /** Adds `count` copies of each of the two runs. */
 export function fillStore(address: string, count: number): void {
@@ -17,8 +11,7 @@ export function fillStore(address: string, count: number): void {
 }
 
 function fillDirectory(directory: string, count: number): number {
-	const builtIn = (process.getBuiltinModule("node:sqlite") as { DatabaseSync: unknown } | undefined)?.DatabaseSync;
-	const database: Database = new (builtIn ?? createRequire(import.meta.url)("libsql"))(join(directory, "runs.sqlite"));
+	const database = new DatabaseSync(join(directory, "runs.sqlite"));
 	const columns = database.prepare("SELECT name FROM pragma_table_info('runs')").all();
 	const names = columns.map(({ name }) => String(name));
 	database.exec("PRAGMA cache_size = -1000000");

@@ -46,10 +46,12 @@ it("a process that has read its own SQLite file opens it again when another one 
 	const file = join(folder, "copied.sqlite");
 	const store = await openDatabaseStore(`sqlite:${file}`);
 	const revision = await store.save("cart", Buffer.from("one"), 0);
-	await readFile(file);
+	// SQLite keeps the log while either file has a lock.
+	for (const path of [file, `${file}-shm`]) await readFile(path);
 	const read = (): string => {
-		const code = `const db = new (require("libsql"))(process.argv[1]);
-			process.stdout.write(db.prepare("SELECT CAST(bytes AS TEXT) AS text FROM skein_states").get().text);`;
+		const code = `const db = new (require("node:sqlite").DatabaseSync)(process.argv[1]);
+			process.stdout.write(db.prepare("SELECT CAST(bytes AS TEXT) AS text FROM skein_states").get().text);
+			db.close();`;
 		return execFileSync(process.execPath, ["-e", code, file], { encoding: "utf8" });
 	};
 	expect(read()).toBe("one");

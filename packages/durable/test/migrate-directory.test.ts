@@ -19,7 +19,7 @@ function oldDirectory(): {
 } {
 	const directory = mkdtempSync(join(tmpdir(), "skein-version-1-"));
 	copyFileSync(join(import.meta.dirname, "fixtures/runs-1.sqlite"), join(directory, "runs.sqlite"));
-	const old = openSqlite(join(directory, "runs.sqlite"), { sync: "normal", missing: (cause) => cause as Error });
+	const old = openSqlite(join(directory, "runs.sqlite"), { sync: "normal", missing: (reason) => new Error(reason) });
 	const opened = [old];
 	onTestFinished(() => {
 		for (const database of opened) database.close();

@@ -25,18 +25,9 @@ export async function loadClient<T>(name: string, address: string, key: StoreSet
 	} catch (error) {
 		const { code, message } = error as NodeJS.ErrnoException;
 		if (code !== "ERR_MODULE_NOT_FOUND" || !message.includes(`'${name}'`)) throw error;
-		throw missingClient(name, address, error, key);
+		const what = `${storeAt(address, key)} needs the package ${name}: \`npm install ${name}\``;
+		throw withoutStack(new SkeinError("SKEIN_CONFIG_INVALID", what, { cause: error, details: { key } }));
 	}
-}
-
-export function missingClient(
-	name: string,
-	address: string,
-	cause: unknown,
-	key: StoreSetting = "actors.store",
-): SkeinError {
-	const what = `${storeAt(address, key)} needs the package ${name}: \`npm install ${name}\``;
-	return withoutStack(new SkeinError("SKEIN_CONFIG_INVALID", what, { cause, details: { key } }));
 }
 
 /** Reports which store does not respond, because errors of clients often do not. */

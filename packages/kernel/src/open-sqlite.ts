@@ -1,26 +1,27 @@
-/** Opens SQLite files. Node's own SQLite is used where it can be imported without a flag, and the package `libsql` elsewhere. Both use the same files. */
+/** Opens SQLite files with `node:sqlite`. */
 import { statSync } from "node:fs";
-import { createRequire } from "node:module";
+import { platform } from "./platform.js";
 import { realClock } from "./real-world.js";
 import { warnIfShared } from "./shared-file-systems.js";
-import { BUSY_TIMEOUT_MS, guardCall } from "./sqlite-exit.js";
+import { markRunning } from "./sqlite-exit.js";
 
-/** What both have. Values come back as numbers, strings, bytes and null. */
+/** The part of `DatabaseSync` that the stores use. Values come back as numbers, strings, bytes and null. */
 export interface Database {
 	exec(sql: string): void;
 	prepare(sql: string): {
 		all(...values: readonly unknown[]): unknown[];
 		get(...values: readonly unknown[]): unknown;
 		run(...values: readonly unknown[]): { readonly lastInsertRowid: number | bigint };
-		/** Both are absent before Node 22.16, and in `libsql`. */
-		setReturnArrays?(isOn: boolean): void;
-		columns?(): readonly { readonly name: string }[];
+		setReturnArrays(isOn: boolean): void;
+		columns(): readonly { readonly name: string }[];
 	};
 	/** Copies a large write-ahead log into the database. Absent if SQLite does that automatically. */
 	checkpoint?(): void;
 	close(): void;
 }
 
+/** How long a statement waits for another process that writes. */
+const BUSY_TIMEOUT_MS = 10_000;
 /** About the size at which SQLite itself runs a checkpoint. */
 const MAX_WAL_BYTES = 4 * 1024 * 1024;
 /** 3.51.3 is the first version without the WAL-reset bug. */
@@ -29,8 +30,8 @@ const REPAIRED_VERSION = 3_051_003;
 export interface SqliteOptions {
 	/** `full` also keeps the last commits when the machine loses power. */
 	readonly sync: "normal" | "full";
-	/** Returns the error if this machine has no SQLite. */
-	readonly missing: (cause: unknown) => Error;
+	/** Returns the error if this process has no SQLite. `reason` says why, and what to do. */
+	readonly missing: (reason: string) => Error;
 }
 
 /** Opens a file that several processes use. Write to it with `inOneCommit`. @throws what `missing` returns */
@@ -46,7 +47,7 @@ export function openSqlite(file: string, options: SqliteOptions): Database {
 export const openSqliteInMemory = (missing: SqliteOptions["missing"]): Database => open(":memory:", missing);
 
 /**
- * In older versions of SQLite, such as that of `libsql`, a checkpoint can lose commits if another process resets the write-ahead log at the same
+ * In older versions of SQLite, such as that of Deno 2.8, a checkpoint can lose commits if another process resets the write-ahead log at the same
  * moment (sqlite.org/wal.html, "The WAL-Reset Bug"). Only a writer resets the log, so checkpoints run here while the write lock is held. A
  * connection cannot run one inside its own transaction, so a second connection does.
  */
@@ -151,39 +152,14 @@ export function inOneCommit<T>(database: Pick<Database, "exec" | "checkpoint">, 
 }
 
 function open(file: string, missing: SqliteOptions["missing"]): Database {
-	const native = findNativeSqlite();
-	// Its other calls need no guard. This one notifies the parent that the thread is running.
-	if (native !== undefined) return guardCall(() => new native.DatabaseSync(file));
-	let Libsql: new (file: string) => Database;
-	try {
-		Libsql = guardCall(() => createRequire(import.meta.url)("libsql"));
-	} catch (error) {
-		if ((error as NodeJS.ErrnoException).code !== "MODULE_NOT_FOUND") throw error;
-		throw missing(error);
-	}
-	return guardCalls(guardCall(() => new Libsql(file)));
-}
-
-const guardCalls = (database: Database): Database => ({
-	exec: (sql) => guardCall(() => database.exec(sql)),
-	prepare(sql) {
-		const statement = guardCall(() => database.prepare(sql));
-		return {
-			all: (...values) => guardCall(() => statement.all(...values)),
-			get: (...values) => guardCall(() => statement.get(...values)),
-			run: (...values) => guardCall(() => statement.run(...values)),
-		};
-	},
-	close: () => guardCall(() => database.close()),
-});
-
-function findNativeSqlite(): { DatabaseSync: new (file: string) => Database } | undefined {
-	const { emitWarning } = process;
-	// Node 22 warns that its SQLite is experimental, although the program has not chosen it.
-	process.emitWarning = () => undefined;
-	try {
-		return process.getBuiltinModule?.("node:sqlite") as ReturnType<typeof findNativeSqlite>;
-	} finally {
-		process.emitWarning = emitWarning;
-	}
+	// An import would fail for all users of this package where the module is missing.
+	const sqlite = process.getBuiltinModule("node:sqlite") as typeof import("node:sqlite") | undefined;
+	if (sqlite === undefined)
+		throw missing(
+			platform.isBun
+				? "this version of Bun has no node:sqlite; use Bun 1.5 or Node.js"
+				: "node:sqlite is disabled; start Node.js without --no-experimental-sqlite",
+		);
+	markRunning();
+	return new sqlite.DatabaseSync(file);
 }

@@ -9,7 +9,7 @@ const EXIT_LOG_GONE = 75;
 
 /**
  * For the thread that has the file open. Call the result before and after each transaction. It ends the thread if the log is gone,
- * because commits would be lost, and `libsql` closes a file only then.
+ * because commits would be lost.
  */
 export function guardLog(file: string): () => void {
 	const log = `${realpathSync(file)}-wal`;

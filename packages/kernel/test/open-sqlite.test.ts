@@ -1,31 +1,32 @@
-// Tests how files are opened, and the checkpoints of an SQLite that has the WAL-reset bug: that of libsql.
+// Tests how files are opened, and the checkpoints of an SQLite that has the WAL-reset bug.
 import { mkdtempSync, rmSync, statSync } from "node:fs";
-import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { type Database, inOneCommit, openSqlite } from "../src/open-sqlite.js";
+import { inOneCommit, openSqlite, openSqliteInMemory } from "../src/open-sqlite.js";
 import { sharedTypeIn } from "../src/shared-file-systems.js";
 
 const MB = 1024 * 1024;
 
-it("with libsql, no other connection can write during a checkpoint, and the log stays small", () => {
-	const Libsql = createRequire(import.meta.url)("libsql") as { new (file: string): Database; prototype: Database };
+it("with an old SQLite, no other connection can write during a checkpoint, and the log stays small", () => {
 	const folder = mkdtempSync(join(tmpdir(), "skein-sqlite-"));
 	const file = join(folder, "test.sqlite");
-	const builtIn = vi.spyOn(process, "getBuiltinModule").mockReturnValue(undefined);
-	const database = openSqlite(file, { sync: "normal", missing: () => new Error("missing libsql") });
-	const other = new Libsql(file);
+	const { exec, prepare } = DatabaseSync.prototype;
+	vi.spyOn(DatabaseSync.prototype, "prepare").mockImplementation(function (this: DatabaseSync, sql) {
+		return prepare.call(this, sql.replace("sqlite_version()", "'3.51.2'"));
+	});
+	const database = openSqlite(file, { sync: "normal", missing: () => new Error("missing") });
+	const other = new DatabaseSync(file);
 	onTestFinished(() => {
 		vi.restoreAllMocks();
 		for (const one of [database, other]) one.close();
 		rmSync(folder, { recursive: true });
 	});
 	other.exec("PRAGMA busy_timeout = 0");
-	const { exec } = Libsql.prototype;
 	let checkpoints = 0;
 	const writes: string[] = [];
-	vi.spyOn(Libsql.prototype, "exec").mockImplementation(function (this: Database, sql) {
+	vi.spyOn(DatabaseSync.prototype, "exec").mockImplementation(function (this: DatabaseSync, sql) {
 		exec.call(this, sql);
 		if (!sql.includes("wal_checkpoint")) return;
 		checkpoints += 1;
@@ -40,10 +41,14 @@ it("with libsql, no other connection can write during a checkpoint, and the log 
 		inOneCommit(database, () => database.exec(`INSERT INTO blobs VALUES (zeroblob(${MB}))`));
 		expect(statSync(`${file}-wal`).size).toBeLessThan(6 * MB);
 	}
-	builtIn.mockRestore();
 	expect(database.prepare("PRAGMA wal_autocheckpoint").all()).toEqual([{ wal_autocheckpoint: 0 }]);
 	expect([checkpoints, writes]).toEqual([3, Array(3).fill("database is locked")]);
 	expect(other.prepare("SELECT count(*) AS count FROM blobs").all()).toEqual([{ count: 14 }]);
+});
+
+it("names the flag that has disabled SQLite", () => {
+	using _builtIn = vi.spyOn(process, "getBuiltinModule").mockReturnValue(undefined);
+	expect(() => openSqliteInMemory((reason) => new Error(reason))).toThrow("without --no-experimental-sqlite");
 });
 
 it("waits for another connection that is creating the file", () => {

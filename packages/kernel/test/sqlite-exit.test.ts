@@ -9,7 +9,7 @@ function run(thread: string, program: string) {
 	const module = `import { writeSync } from "node:fs";
 import { parentPort } from "node:worker_threads";
 import { inOneCommit, openSqlite, receiveRequests } from "${kernel}";
-const database = openSqlite(":memory:", { sync: "normal", missing: (error) => error });
+const database = openSqlite(":memory:", { sync: "normal", missing: (reason) => new Error(reason) });
 ${thread}`;
 	const main = `import { once } from "node:events";
 import { startSqliteThread } from "${kernel}";

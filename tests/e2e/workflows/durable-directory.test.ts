@@ -1,5 +1,7 @@
 // Tests durable calls without a setting: the runs are in a directory, which the programs and nodes started there share.
-import { existsSync, writeFileSync } from "node:fs";
+
+import { existsSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
 import { createRuntime } from "skein";
 import { durable } from "skein/durable";
 import { expect, it } from "vitest";
@@ -147,10 +149,9 @@ it("a node that may have links to other machines refuses, unless a store is conf
 
 it("a directory of a later release is refused with the versions", async () => {
 	using project = userProject({ ...FILES, ".skein/durable/runs.sqlite": "" });
-	const sql = "new (require('libsql'))('.skein/durable/runs.sqlite').exec('PRAGMA user_version = 99')";
-	const libsql = new URL("../../../node_modules/", import.meta.url).pathname;
-	writeFileSync(`${project.folder}/change.cjs`, sql.replace("'libsql'", `'${libsql}libsql'`));
-	expect((await project.node("change.cjs")).stderr).toBe("");
+	const database = new DatabaseSync(`${project.folder}/.skein/durable/runs.sqlite`);
+	database.exec("PRAGMA user_version = 99");
+	database.close();
 	const { code, stderr } = await project.skein("run", "main.ts");
 	expect([code, stderr]).toEqual([
 		1,

@@ -1,5 +1,13 @@
-import { type StateStore, type StoredState, startSqliteThread, storePath, warnOfLostLog } from "@skein/kernel";
-import { missingClient, unreachable } from "@skein/kernel/database-client";
+import {
+	SkeinError,
+	type StateStore,
+	type StoredState,
+	startSqliteThread,
+	storePath,
+	warnOfLostLog,
+	withoutStack,
+} from "@skein/kernel";
+import { storeAt, unreachable } from "@skein/kernel/database-client";
 import type { Opened, Reply, StoreRequest } from "./sqlite-thread.js";
 
 /** @param address `sqlite:` and a path, or a URL */
@@ -70,8 +78,7 @@ async function startThread(address: string, file: string): Promise<StoreThread> 
 	});
 	// From now on it does not keep the process alive.
 	worker.unref();
-	if (opened !== "open")
-		throw opened.missing ? missingClient("libsql", address, undefined) : unreachable(address, opened.why);
+	if (opened !== "open") throw opened.missing ? missingSqlite(address, opened.why) : unreachable(address, opened.why);
 	const ask = <T>(request: Omit<StoreRequest, "number">): Promise<T> =>
 		new Promise<unknown>((onReply, fail) => {
 			if (isOver) throw unreachable(address, fault);
@@ -84,4 +91,10 @@ async function startThread(address: string, file: string): Promise<StoreThread> 
 		return closed;
 	};
 	return { ask, isOver: () => isOver, close };
+}
+
+function missingSqlite(address: string, reason: string): SkeinError {
+	const key = "actors.store";
+	const message = `${storeAt(address, key)} needs SQLite, but ${reason}`;
+	return withoutStack(new SkeinError("SKEIN_CONFIG_INVALID", message, { details: { key } }));
 }

@@ -48,14 +48,14 @@ const port = parentPort!;
 
 const explain = (error: unknown): string => errorMessage(error) + fullDiskHint(dirname(workerData as string));
 
-class MissingClientError extends Error {}
+class MissingSqliteError extends Error {}
 
 function open(file: string): Database {
 	const directory = dirname(file);
 	mkdirSync(directory, { recursive: true });
 	const network = networkOf(directory);
 	if (network !== undefined) throw new Error(`it is on a network file system (${network}), which would corrupt it`);
-	const database = openSqlite(file, { sync: "full", missing: () => new MissingClientError() });
+	const database = openSqlite(file, { sync: "full", missing: (reason) => new MissingSqliteError(reason) });
 	database.exec(TABLE);
 	return database;
 }
@@ -69,9 +69,8 @@ function serve(file: string): void {
 	const list = database.prepare("SELECT name FROM skein_states WHERE name > ? ORDER BY name LIMIT 1000");
 	const handle = ({ name, listsLater, revision, bytes }: StoreRequest): unknown => {
 		if (listsLater === true) return (list.all(name) as { readonly name: string }[]).map((row) => row.name);
-		const [found] = find.all(name) as { readonly revision: number; readonly bytes: ArrayBufferLike }[];
-		// `libsql` returns an ArrayBuffer.
-		if (revision === undefined) return found && { ...found, bytes: new Uint8Array(found.bytes) };
+		const [found] = find.all(name) as { readonly revision: number; readonly bytes: Uint8Array }[];
+		if (revision === undefined) return found;
 		if ((found?.revision ?? 0) !== revision) return undefined;
 		remove.all(name, revision);
 		return bytes === undefined ? 0 : (add.all(name, bytes) as { readonly revision: number }[])[0]!.revision;
@@ -108,6 +107,6 @@ try {
 	serve(workerData as string);
 	port.postMessage("open");
 } catch (error) {
-	port.postMessage({ missing: error instanceof MissingClientError, why: explain(error) });
+	port.postMessage({ missing: error instanceof MissingSqliteError, why: explain(error) });
 	port.close();
 }

@@ -21,8 +21,7 @@ interface OldRow {
 	readonly stream: string;
 	readonly id: string;
 	readonly since: number;
-	/** libsql returns an ArrayBuffer. */
-	readonly bytes: Uint8Array | ArrayBuffer;
+	readonly bytes: Uint8Array;
 	/** When a sleeping run wakes, or the lease of a claimed one ends. */
 	readonly due: number;
 	/** When the lease of a run in `runs` ends. 0 if it waits. */
@@ -97,7 +96,7 @@ function readRecords(rows: readonly OldRow[]): RunRecords {
 
 function recordIn<Head>({ sequence, id, bytes }: OldRow): ReturnType<typeof readRecord<Head>> {
 	try {
-		return readRecord<Head>(new Uint8Array(bytes));
+		return readRecord<Head>(bytes);
 	} catch (cause) {
 		if (!isSkeinError(cause)) throw cause;
 		const message = `the workflow runs of 0.3.0 were not upgraded, because record ${sequence} of ${id} cannot be read: ${errorMessage(cause)}. Restore a backup, or delete that row of the table "records" in runs.sqlite`;
@@ -114,7 +113,7 @@ function linkChildren(database: Database): void {
 		WHERE items.rowid > ? AND kind = ${ITEM.entry} AND (state <= ${STATE.sleeping} OR state = ${STATE.failed})
 		AND json_extract(items.head, '$.group') = 'call' AND json_extract(items.head, '$.failed') IS NOT 1 ORDER BY items.rowid`;
 	for (const { id, bytes } of pages<OldRow>(database, calls))
-		addWaiter.run(id, (valueBytes.toValue(new Uint8Array(bytes)) as RecordedCall).run, id);
+		addWaiter.run(id, (valueBytes.toValue(bytes) as RecordedCall).run, id);
 }
 
 /** A process that was killed after it had stored an end has left the run's record behind, and may not have woken the parent. */

@@ -39,12 +39,7 @@ export function openDatabase({ directory, sync }: DatabaseOptions): Database {
 		if (version === 1) migrateDirectory(database, realDate());
 		database.exec("COMMIT");
 	} catch (error) {
-		// libsql keeps the transaction and its lock after `close`, as long as a statement is not collected.
-		try {
-			database.exec("ROLLBACK");
-		} catch {
-			// A full disk has ended it.
-		}
+		// This rolls the transaction back.
 		database.close();
 		throw error;
 	}
@@ -58,9 +53,9 @@ export function openDatabase({ directory, sync }: DatabaseOptions): Database {
 	);
 }
 
-function missing(cause: unknown): SkeinError {
-	const message = `workflows need SQLite here, which Node ${process.versions.node} does not have: use Node 22.13 or later, or \`npm install libsql\`; or set a server, durable: { server: "nats://127.0.0.1:4222" }`;
-	return new SkeinError("SKEIN_DURABLE_UNCONFIGURED", message, { cause });
+function missing(reason: string): SkeinError {
+	const message = `workflows need SQLite here, but ${reason}, or set a server, durable: { server: "nats://127.0.0.1:4222" }`;
+	return new SkeinError("SKEIN_DURABLE_UNCONFIGURED", message);
 }
 
 function refuseRemote(directory: string): void {

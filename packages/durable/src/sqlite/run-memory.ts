@@ -79,7 +79,6 @@ export class RunMemory {
 	}
 }
 
-function missing(cause: unknown): SkeinError {
-	const message = `workflows in memory need SQLite, which Node ${process.versions.node} does not have: use Node 22.13 or later, or \`npm install libsql\``;
-	return new SkeinError("SKEIN_DURABLE_UNCONFIGURED", message, { cause });
+function missing(reason: string): SkeinError {
+	return new SkeinError("SKEIN_DURABLE_UNCONFIGURED", `workflows in memory need SQLite, but ${reason}`);
 }

@@ -7,7 +7,6 @@ import { runExchange } from "../sql/run-exchange.js";
 import { INDEXES, TABLES, type Table } from "../sql/tables.js";
 
 const TYPES = { serial: "INTEGER PRIMARY KEY", integer: "INTEGER NOT NULL", text: "TEXT NOT NULL", bytes: "BLOB" };
-const BYTES = ["args", "result", "bytes", "stored"];
 
 /** The statements that create the tables. The row `token` of `settings` has the last fencing token. */
 export const CREATE_TABLES: string = [
@@ -30,8 +29,8 @@ export interface SqliteHostOptions extends StoreTimes {
 interface Prepared {
 	readonly statement: ReturnType<Database["prepare"]>;
 	readonly hasRows: boolean;
-	/** Set if it returns its rows as arrays. The objects that Node would create are slow to create and to read. */
-	readonly names: readonly string[] | undefined;
+	/** It returns its rows as arrays. The objects that Node would create are slow to create and to read. */
+	readonly names: readonly string[];
 }
 
 export class SqliteHost {
@@ -63,14 +62,7 @@ export class SqliteHost {
 			statement.run(...bound);
 			return [];
 		}
-		if (names !== undefined) return (statement.all(...bound) as unknown[][]).map((row) => objectOf(names, row) as Row);
-		const rows = statement.all(...bound) as Record<string, unknown>[];
-		// libsql returns bytes as an ArrayBuffer.
-		for (const column of BYTES) {
-			if (rows[0]?.[column] === undefined) continue;
-			for (const row of rows) if (row[column] instanceof ArrayBuffer) row[column] = new Uint8Array(row[column]);
-		}
-		return rows as Row[];
+		return (statement.all(...bound) as unknown[][]).map((row) => objectOf(names, row) as Row);
 	}
 
 	#inTransaction<T>(kind: "read" | "write", body: (now: number) => Promise<T>): Promise<T> {
@@ -136,8 +128,8 @@ export class SqliteHost {
 				.replaceAll("IN (?)", "IN (SELECT value FROM json_each(?))")
 				.replaceAll("?", "+?");
 			const statement = this.#options.database.prepare(text);
-			statement.setReturnArrays?.(true);
-			const names = statement.setReturnArrays && statement.columns!().map(({ name }) => name);
+			statement.setReturnArrays(true);
+			const names = statement.columns().map(({ name }) => name);
 			prepared = { statement, hasRows: text.startsWith("SELECT"), names };
 			this.#statements.set(sql, prepared);
 		}

@@ -1,12 +1,11 @@
 // Tests that files with durable runs of earlier releases are read (docs/COMPATIBILITY.md), whichever SQLite wrote them.
 import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
-import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { networkOf } from "@skein/kernel";
 import { expect, it, vi } from "vitest";
 import { STATE } from "../../src/sql/tables.js";
-import { type Database, openDatabase } from "../../src/sqlite/open-directory.js";
+import { openDatabase } from "../../src/sqlite/open-directory.js";
 import { SqliteHost, storeError } from "../../src/sqlite/sqlite-host.js";
 import { valueBytes } from "../../src/stored-record.js";
 import { textOf } from "../conformance/fake-node.js";
@@ -19,8 +18,8 @@ vi.mock("@skein/kernel", async (original) => {
 
 interface Row {
 	readonly head: string;
-	readonly args: ArrayBuffer;
-	readonly result: ArrayBuffer;
+	readonly args: Uint8Array;
+	readonly result: Uint8Array;
 }
 
 it("runs in a file of version 1 are read: one that waits, one that has ended with its result, and its steps", ({
@@ -34,8 +33,8 @@ it("runs in a file of version 1 are read: one that waits, one that has ended wit
 		database.prepare("SELECT head, args, result FROM runs WHERE state = ?").all(state)[0] as Row;
 	const waiting = rowIn(STATE.waiting);
 	expect(JSON.parse(waiting.head)).toMatchObject({ key: "18", function: "orders/sell" });
-	expect(valueBytes.toArguments(new Uint8Array(waiting.args))).toEqual([18]);
-	expect(valueBytes.toValue(new Uint8Array(rowIn(STATE.completed).result))).toBe("sold 17");
+	expect(valueBytes.toArguments(waiting.args)).toEqual([18]);
+	expect(valueBytes.toValue(rowIn(STATE.completed).result)).toBe("sold 17");
 	database.close();
 });
 
@@ -58,13 +57,11 @@ it("a directory on a network file system is refused, and a server is named", ({ 
 	expect(() => openDatabase({ directory, sync: "normal" })).toThrow(/network file system \(NFS\).*durable: { server/);
 });
 
-it("both kinds of SQLite read and write one file", async (context) => {
-	if (process.getBuiltinModule?.("node:sqlite") === undefined) context.skip("this Node has no SQLite of its own");
-	const directory = mkdtempSync(join(tmpdir(), "skein-two-kinds-"));
+it("two connections read and write one file", async (context) => {
+	const directory = mkdtempSync(join(tmpdir(), "skein-two-connections-"));
 	context.onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
 	const own = openDatabase({ directory, sync: "normal" });
-	const Libsql = createRequire(import.meta.url)("libsql") as new (file: string) => Database;
-	const other = new Libsql(join(directory, "runs.sqlite"));
+	const other = openDatabase({ directory, sync: "normal" });
 	const [first, second] = [own, other].map(
 		(database) => new SqliteHost({ database, now: () => 1, lease: 9, keep: 9 }),
 	) as [SqliteHost, SqliteHost];
@@ -77,11 +74,11 @@ it("both kinds of SQLite read and write one file", async (context) => {
 	const demand = { plain: 1, ranked: 0, total: 1, functions: [], hasRuns: false, recovers: false };
 	const claim = async (host: SqliteHost, owner: string): Promise<string[]> =>
 		(await host.exchange({ owner, number: 2, requests: [], demand })).claims.map(({ args }) => textOf(args));
-	await add(first, "by node");
-	await add(second, "by libsql");
+	await add(first, "by the first");
+	await add(second, "by the second");
 	expect([await claim(second, "a"), await claim(first, "b"), await claim(first, "c")]).toEqual([
-		["by node"],
-		["by libsql"],
+		["by the first"],
+		["by the second"],
 		[],
 	]);
 	own.close();

@@ -33,7 +33,7 @@ function loseReply(onLoss?: () => void): void {
 			return EventEmitter.prototype.emit.call(this, event, ...values);
 		emit.mockRestore();
 		onLoss?.();
-		// The thread throws on this. `terminate` could interrupt a poll, and libsql would abort the process.
+		// The thread throws on this.
 		this.postMessage(null);
 		return true;
 	});
