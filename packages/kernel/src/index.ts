@@ -200,7 +200,6 @@ export {
 export { findPayload, splitTail } from "./frame/tail.js";
 export { fullDiskHint } from "./full-disk.js";
 export { findGlobalFlag, globalSlot, setGlobalFlag } from "./global-slots.js";
-export { groupBy } from "./group-by.js";
 export { hashText, mixHash } from "./hash-text.js";
 export { InFlight } from "./in-flight.js";
 export { isDueToCordon } from "./is-due-to-cordon.js";

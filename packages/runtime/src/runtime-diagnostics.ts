@@ -2,7 +2,7 @@
  * Read-only diagnostic queries: what waits and fails in one runtime, the state of one function, and what happened to one call. It costs
  * nothing until it is queried.
  */
-import { AbortMode, groupBy } from "@skein/kernel";
+import { AbortMode } from "@skein/kernel";
 import type { AdmittedCall } from "@skein/node";
 import type { CallTimes, HistoryView } from "./call/call-history.js";
 import { writeArguments } from "./call/ended-call.js";
@@ -97,7 +97,7 @@ export class RuntimeDiagnostics {
 	symptoms(): DiagnosticSnapshot {
 		const { calls, now } = this.#listed;
 		const { log } = this.#engine;
-		const open = groupBy(
+		const open = Map.groupBy(
 			calls.filter(({ entry }) => this.#isListed(entry.id)),
 			({ entry }) => entry,
 		);
@@ -131,7 +131,7 @@ export class RuntimeDiagnostics {
 		const own = calls.filter(({ entry }) => entry.id === id);
 		const recent = log.recent.filter((call) => call.function === id);
 		const known = this.#engine.log.figures.remembered.find(({ entry }) => entry.id === id);
-		const nodes = groupBy(own.filter(isRunning), ({ node }) => node!);
+		const nodes = Map.groupBy(own.filter(isRunning), ({ node }) => node!);
 		const { tasks, ended } = listTasks({ ...this.#listed, calls: own, log: { recent } }, { most: MAX_ENTRIES });
 		return {
 			...(known && { history: known.history.read(now, own.map(timesOf(now))) }),
@@ -186,7 +186,7 @@ export class RuntimeDiagnostics {
 		const own = node.calls().filter(({ target }) => this.#isListed(this.#engine.functionOf(target)));
 		const isQueued = ({ phase }: AdmittedCall): boolean => phase === "queued";
 		const count = (calls: readonly AdmittedCall[]): { function: string; count: number; longest: number }[] =>
-			[...groupBy(calls, ({ target }) => target)]
+			[...Map.groupBy(calls, ({ target }) => target)]
 				.map(([target, some]) => ({
 					function: this.#engine.functionOf(target),
 					count: some.length,

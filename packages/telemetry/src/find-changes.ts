@@ -2,7 +2,6 @@
  * Describes what is in progress in a cluster and is not a problem: which nodes drain, how far an update has come, and
  * what a call does inside its node.
  */
-import { groupBy } from "@skein/kernel";
 import type { NodeCallState, TaskView } from "@skein/runtime";
 import type { NodeResponse } from "./ask-each.js";
 import type { Report } from "./diagnostic-queries.js";
@@ -22,7 +21,7 @@ type Reports = readonly NodeResponse<Report>[];
 
 export function findChanges(reports: Reports): readonly Change[] {
 	const nodes = reports.filter(({ answer }) => answer.self !== undefined);
-	const programs = groupBy(nodes, ({ answer }) => answer.program.name ?? "The program");
+	const programs = Map.groupBy(nodes, ({ answer }) => answer.program.name ?? "The program");
 	return [
 		...nodes.flatMap(draining),
 		...[...programs].flatMap(([name, ones]) => updating(name, ones, ({ program }) => program.version)),
@@ -48,7 +47,7 @@ function updating(name: string, nodes: Reports, versionOf: (report: Report) => s
 	const known = nodes
 		.filter(({ answer }) => versionOf(answer) !== undefined)
 		.sort((one, other) => one.answer.program.up - other.answer.program.up);
-	const [latest, ...earlier] = groupBy(known, ({ answer }) => versionOf(answer)!);
+	const [latest, ...earlier] = Map.groupBy(known, ({ answer }) => versionOf(answer)!);
 	if (latest === undefined || earlier.length === 0) return [];
 	const [version, updated] = latest;
 	const { node, answer } = updated[0]!;

@@ -2,7 +2,6 @@
  * Describes the current problems of a cluster, from what its nodes and programs report. The dashboard and `skein top`
  * show these sentences, and nothing else decides what counts as a problem.
  */
-import { groupBy } from "@skein/kernel";
 import type { FunctionState, KnownNode, ThreadsState } from "@skein/runtime";
 import type { NodeResponse } from "./ask-each.js";
 import type { Report } from "./diagnostic-queries.js";
@@ -122,14 +121,14 @@ function nodesGone(reports: readonly NodeResponse<Report>[]): Problem[] {
 
 function outages(reports: readonly NodeResponse<Report>[]): Problem[] {
 	const all = reports.flatMap(({ node, answer }) => (answer.outages ?? []).map((why) => ({ node, why })));
-	return [...groupBy(all, ({ why }) => why)].map(([why, group]) => ({
+	return [...Map.groupBy(all, ({ why }) => why)].map(([why, group]) => ({
 		kind: "outage",
 		text: `Not ready: ${listOf(group.map(({ node }) => node))}. ${why}`,
 	}));
 }
 
 function waitingForNodes(reports: readonly NodeResponse<Report>[]): Problem[] {
-	const groups = groupBy(
+	const groups = Map.groupBy(
 		reports.flatMap(({ answer }) =>
 			answer.functions.flatMap(({ function: name, waiting }) => (waiting ? [{ name, ...waiting }] : [])),
 		),
@@ -152,7 +151,7 @@ function waitingForNodes(reports: readonly NodeResponse<Report>[]): Problem[] {
 }
 
 function waitingForThreads(reports: readonly NodeResponse<Report>[]): Problem[] {
-	const groups = groupBy(
+	const groups = Map.groupBy(
 		reports.flatMap(({ node, answer }) =>
 			answer.threads.queued.map((one) => ({ ...one, node, threads: answer.threads })),
 		),
@@ -181,7 +180,7 @@ export function describeThreads(node: string, { threads, running }: ThreadsState
 }
 
 function failing(reports: readonly NodeResponse<Report>[]): Problem[] {
-	const failures = groupBy(
+	const failures = Map.groupBy(
 		reports.flatMap(({ answer }) =>
 			answer.functions.flatMap(({ function: name, failure }) => (failure ? [{ name, ...failure }] : [])),
 		),

@@ -1,6 +1,5 @@
 /** Merges the reports of several programs about the calls of one function, of failed calls, and of maps. */
 
-import { groupBy } from "@skein/kernel";
 import type { EndedTask, FailureGroup, FunctionDetails, HistoryView, ListedMap, TaskView } from "@skein/runtime";
 import type { NodeResponse } from "./ask-each.js";
 import type { Report } from "./diagnostic-queries.js";
@@ -87,7 +86,7 @@ const MAX_FAILURES = 100;
  */
 export function mergeFailures(reports: readonly NodeResponse<Report>[]): readonly Failure[] {
 	const programs = new Map(reports.map(({ node, answer }) => [node, answer.program]));
-	const groups = groupBy(
+	const groups = Map.groupBy(
 		reports.flatMap(({ answer }) => answer.failures),
 		({ function: name, error, place }) => `${name} ${error.split(":", 1)[0]} ${place}`,
 	);

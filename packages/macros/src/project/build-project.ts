@@ -2,7 +2,7 @@
 
 import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { groupBy, retryWhileOpenSync, SkeinError, withoutStack, withSlashes } from "@skein/kernel";
+import { retryWhileOpenSync, SkeinError, withoutStack, withSlashes } from "@skein/kernel";
 import { wireName } from "../contract/contract-of.js";
 import type { GeneratedTypes } from "../emit/emit-registrations.js";
 import { shareCodecs } from "../emit/shared-codecs.js";
@@ -71,11 +71,11 @@ function placeCodecs(
 		const { folder, type } = nearestPackage(file, packages);
 		return `${type} ${folder}`;
 	};
-	const sources = groupBy(engine.files(), kindOf);
+	const sources = Map.groupBy(engine.files(), kindOf);
 	const files: EmittedFile[] = [];
 	const paths = new Map<string, ReadonlyMap<string, string>>();
 	const formOf = (one: ProjectFile): string => `${isScript(engine, one)} ${extensionOf(one.file)} ${kindOf(one.file)}`;
-	for (const group of groupBy(described, formOf).values()) {
+	for (const group of Map.groupBy(described, formOf).values()) {
 		const { file } = group[0]!;
 		const directory = enclosingDirectory(sources.get(kindOf(file))!);
 		const placed = new Map<string, string>();

@@ -1,5 +1,5 @@
 /** The current and recent state of one function's calls, and their failures in groups. */
-import { type Explanation, groupBy, type NodeView } from "@skein/kernel";
+import type { Explanation, NodeView } from "@skein/kernel";
 import type { HistoryView } from "./call-history.js";
 import type { EndedCall } from "./ended-call.js";
 import type { OutgoingCall } from "./outgoing-call.js";
@@ -114,7 +114,7 @@ export interface FailureGroup {
  */
 export function groupFailures(calls: readonly EndedCall[], now: number): readonly FailureGroup[] {
 	const failed = calls.filter(({ stack }) => stack !== undefined);
-	const groups = groupBy(failed, (call) => `${call.function} ${codeOf(call)} ${placeIn(call.stack!)}`);
+	const groups = Map.groupBy(failed, (call) => `${call.function} ${codeOf(call)} ${placeIn(call.stack!)}`);
 	return [...groups.values()].map((group) => {
 		const last = group[0]!;
 		const place = placeIn(last.stack!);
