@@ -74,7 +74,6 @@ async function bundle() {
 			),
 			// No entry exports it, and the simulation of events (tests/simulation/promises) needs it under a fixed name.
 			"internal/listen-to-actor": built("actors/dist/events/listen-to-actor.js"),
-			"internal/node-web-socket": built("client/dist/web-socket.js"),
 			"internal/register-bun": built("macros/dist/register-bun.js"),
 			"internal/skein": built("skein/bin/skein.js"),
 		},
@@ -116,12 +115,9 @@ async function bundle() {
 	}
 }
 
-/**
- * `skein/client` is one file that a page can load as it is. It imports `#web-socket` only where there is no global `WebSocket`.
- * Except for Node.js, package.json resolves that name to this same file, so that a page's bundle gets no further chunk.
- */
+/** `skein/client` is one file that a page can load as it is. */
 async function bundleClient() {
-	const build = await rolldown({ input: built("skein/dist/client.js"), platform: "neutral", external: "#web-socket" });
+	const build = await rolldown({ input: built("skein/dist/client.js"), platform: "neutral" });
 	// Names and lines stay, for stack traces.
 	const minify = { compress: { target: "es2022" }, mangle: false, codegen: { removeWhitespace: false } };
 	await build.write({ file: join(dist, "client.js"), comments: false, minify });

@@ -42,11 +42,8 @@ async function bundle(contents: string): Promise<string> {
 	return (await build({ stdin, bundle: true, format: "esm", platform: "browser", write: false })).outputFiles[0]!.text;
 }
 
-it.each([
-	["as it is", ""],
-	["without a global WebSocket", "delete globalThis.WebSocket;"],
-])("the example runs and exits in Node.js %s", async (key, start) => {
-	const { code } = await transform(start + exampleFor(key), { loader: "ts" });
+it("the example runs and exits in Node.js", async () => {
+	const { code } = await transform(exampleFor("node"), { loader: "ts" });
 	expect(await project.node("--input-type=module", "-e", code)).toMatchObject({
 		code: 0,
 		stdout: `${printed.join("\n")}\n`,

@@ -21,14 +21,12 @@ interface ConnectionEvents {
 const TICK_MS = 5_000;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
-type Sockets = typeof import("#web-socket");
-
 export function openConnection(
 	url: string,
 	{ token, key }: ConnectOptions,
 	{ onMessage, onClose }: ConnectionEvents,
 ): Connection {
-	let socket: InstanceType<Sockets["WebSocket"]> | undefined;
+	let socket: WebSocket | undefined;
 	let isClosed = false;
 	let silentMs = 0;
 	let sincePongMs = 0;
@@ -83,10 +81,9 @@ export function openConnection(
 			close(error);
 		}
 	};
+	// It is async so that `onClose` is not called before this function returns.
 	const dial = async (): Promise<void> => {
-		const Socket = (globalThis as unknown as Partial<Sockets>).WebSocket ?? (await import("#web-socket")).WebSocket;
-		if (isClosed) return;
-		socket = new Socket(url);
+		socket = new WebSocket(url);
 		socket.onopen = authenticate;
 		socket.onmessage = receive as never;
 		socket.onerror = ({ error }) => close(error);
