@@ -1,9 +1,10 @@
 import { expect, it } from "vitest";
-import { describeLine, readLoggerLine, writeLine } from "../dist/thread/forward-logs.js";
+import { describeLine, readLoggerLine } from "../dist/thread/forward-logs.js";
 
 it.each([
 	['{"level":30,"time":1766500000000,"msg":"ready","port":80}\n', { level: "info", message: "ready", port: 80 }],
 	['{"level":"fatal","msg":"over"}\n', { level: "error", message: "over" }],
+	['{"level":30,"msg":1234567890123456789}\n', { level: "info", message: "1234567890123456789" }],
 	['{"level":20}\n', { level: "debug", message: "" }],
 	['{"level":40,"msg":{"a":1}}\n', { level: "warn", message: "[object Object]" }],
 	['{"level":30,"msg":"one"}\n{"level":30,"msg":"two"}\n', undefined],
@@ -17,7 +18,7 @@ it.each([
 
 it("keeps the digits of long integers, and fields whose names the log uses", () => {
 	const numbers = '"id":-1234567890123456789,"text":"\\":1234567890123456789","share":0.30000000000000004';
-	const line = writeLine(
+	const line = JSON.stringify(
 		describeLine("a", readLoggerLine(`{"level":30,${numbers},"node":"db","message":"why","msg":"what"}\n`)!),
 	);
 	expect(line).toContain(numbers);

@@ -6,6 +6,7 @@
  * L2  An error has its class, message and stack in the field `err`, as pino writes it.
  * L3  A Node.js warning is logged as a warning, with its type and code, and not as an error.
  */
+/// <reference lib="es2026.json" />
 import { format, types } from "node:util";
 import { BroadcastChannel } from "node:worker_threads";
 import {
@@ -41,10 +42,10 @@ export function forwardLogs(node: string, form: "text" | "json", log: ThreadLogS
 		const isLeftOut = isBelow(logged.level, minLevel);
 		if (isLeftOut && form === "json") return false;
 		const described = describeLine(node, logged);
-		if (!isLeftOut) send(writeLine(inLogOrder(described)));
+		if (!isLeftOut) send(JSON.stringify(inLogOrder(described)));
 		isForwarded = true;
 		try {
-			print(form === "json" ? writeLine(described) : "");
+			print(form === "json" ? JSON.stringify(described) : "");
 			return true;
 		} finally {
 			isForwarded = false;
@@ -176,26 +177,27 @@ export function readLoggerLine(text: unknown): LoggedLine | undefined {
 	if (typeof text !== "string" || !text.startsWith('{"level":') || text.indexOf("\n") !== text.length - 1)
 		return undefined;
 	try {
-		const { level, time: _, msg, message, ...fields } = JSON.parse(markLongIntegers(text));
+		const { level, time: _, msg, message, ...fields } = parseExactly(text);
 		if (msg === undefined && typeof message === "string") return { level: levelOf(level), message, ...fields };
 		const shadowed = message === undefined || message === msg ? {} : { "fields.message": message };
-		return { level: levelOf(level), message: String(msg ?? "").replace(INTEGER_MARK, ""), ...fields, ...shadowed };
+		return {
+			level: levelOf(level),
+			message: JSON.isRawJSON(msg) ? msg.rawJSON : String(msg ?? ""),
+			...fields,
+			...shadowed,
+		};
 	} catch {
 		return undefined; // It only looks like JSON.
 	}
 }
 
-/** Integers that a double would round pass as strings with this prefix, because Node 20 lacks `JSON.rawJSON`. */
-const INTEGER_MARK = "\uFDD0integer";
-const MARKED_INTEGER = new RegExp(`"${INTEGER_MARK}(-?\\d+)"`, "g");
-
-function markLongIntegers(json: string): string {
-	if (!/\d{16}/.test(json)) return json;
-	const mark = (token: string): string => (/^-?\d{16,}$/.test(token) ? `"${INTEGER_MARK}${token}"` : token);
-	return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, mark);
+/** Integers that a double would round become raw JSON, so they are written with all their digits. */
+function parseExactly(json: string): Record<string, unknown> {
+	if (!/\d{16}/.test(json)) return JSON.parse(json);
+	return JSON.parse(json, (_, value: unknown, { source = "" }) =>
+		/^-?\d{16,}$/.test(source) ? JSON.rawJSON(source) : value,
+	);
 }
-
-export const writeLine = (line: LogLine): string => JSON.stringify(line).replace(MARKED_INTEGER, "$1");
 
 /** Pino's numbers, or their names. */
 function levelOf(level: unknown): LogLine["level"] {

@@ -32,7 +32,7 @@ function isPlain(value: unknown, depth: number): boolean {
 		if (!isPlain((value as Record<string, unknown>)[name], depth - 1)) return false;
 		hasProperties = true;
 	}
-	// On Node.js 20, the constructor of an iterator is `Object` too.
+	// The constructor of built-in objects such as `Math` is `Object` too.
 	return hasProperties || !(Symbol.toStringTag in value);
 }
 
