@@ -173,7 +173,7 @@ export function detachMarked(attachments: Attachment[]): void {
 	}
 }
 
-/** Node 20 copies memory that it cannot transfer, such as that of WebAssembly or of a native addon. Later versions throw. */
+/** Some memory cannot be transferred, such as that of WebAssembly or of a native addon. */
 function moveOrCopy(buffer: ArrayBuffer): ArrayBuffer {
 	try {
 		return structuredClone(buffer, { transfer: [buffer] });

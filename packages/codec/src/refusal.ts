@@ -199,13 +199,6 @@ function nameOfClass(value: object): string {
 	return typeof maker === "function" && typeof maker.name === "string" ? maker.name : "";
 }
 
-/** Only a buffer without bytes can be detached, and reading a detached one throws. Node 20 has no `ArrayBuffer#detached`. */
-export function isDetached(buffer: ArrayBufferLike): boolean {
-	if (buffer.byteLength !== 0) return false;
-	try {
-		new Uint8Array(buffer);
-		return false;
-	} catch {
-		return true;
-	}
-}
+/** Only a buffer without bytes can be detached, and its length is faster to read. */
+export const isDetached = (buffer: ArrayBufferLike): boolean =>
+	buffer.byteLength === 0 && (buffer as ArrayBuffer).detached === true;

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import zlib, { brotliCompressSync, deflateSync, gzipSync } from "node:zlib";
+import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from "node:zlib";
 import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { fileError } from "../src/file-error.js";
@@ -205,8 +205,6 @@ describe("adjoining ranges", () => {
 });
 
 describe("a compressed file", () => {
-	const { zstdCompressSync } = zlib as { zstdCompressSync?: (text: string) => Buffer };
-
 	it("is read through all its gzip members, up to its padding", async () => {
 		const members = join(gzipSync(FILLER), gzipSync("a\nb"), gzipSync(""), gzipSync("c\n"));
 		expect(await findCompression(fileOf(members))).toBe("gzip");
@@ -240,9 +238,7 @@ describe("a compressed file", () => {
 		expect(warn.mock.calls).toEqual([[expect.stringContaining("seems to be compressed"), "SkeinWarning"]]);
 	});
 
-	it("is read through all its zstd frames where Node has zstd, and refused elsewhere", async () => {
-		if (zstdCompressSync === undefined)
-			return expect(linesOf(binary("(\xb5/\xfd\0"))).rejects.toThrow("use Node.js 22.15 or newer");
+	it("is read through all its zstd frames", async () => {
 		const run = "a".repeat(400_000);
 		const frames = join(binary("P*M\x18\x02\0\0\0ab"), ...[FILLER, run, "", "\nb"].map((x) => zstdCompressSync(x)));
 		expect(await linesOf(frames)).toEqual([FILLER.trim(), run, "b"]);

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 
 /**
  * Write access to this directory allows code execution, so it is inside the `node_modules` that the code is loaded from.
- * Undefined before Node 22.10, and while coverage is collected, which is less exact for cached code.
+ * Undefined under Bun 1.3 and Deno 2.9, which lack `flushCompileCache`, and while coverage is collected, which is less exact for cached code.
  */
 export function findCompileCache(): string | undefined {
 	if (!("flushCompileCache" in nodeModule) || process.env.NODE_V8_COVERAGE) return undefined;
@@ -17,6 +17,5 @@ export function findCompileCache(): string | undefined {
 /** Affects only this thread. Node continues without the cache if it cannot write there. */
 export function useCompileCache(): void {
 	const directory = findCompileCache();
-	if (directory === undefined) return;
-	(nodeModule as unknown as { enableCompileCache(directory: string): void }).enableCompileCache(directory);
+	if (directory !== undefined) nodeModule.enableCompileCache(directory);
 }

@@ -82,20 +82,11 @@ export interface Doorbell {
 	ring(words: Int32Array, at: number): void;
 }
 
-/** Every supported Node has this function, but the type library of the project does not. */
-interface WithWaitAsync {
-	waitAsync(
-		words: Int32Array,
-		at: number,
-		value: number,
-	): { readonly async: false } | { readonly async: true; readonly value: Promise<unknown> };
-}
-
 /** For memory that threads of one process share. */
 export const threadDoorbell: Doorbell = {
 	sleep: (words, at, value) => void Atomics.wait(words, at, value),
 	sleepOnLoop(words, at, value) {
-		const waiting = (Atomics as unknown as WithWaitAsync).waitAsync(words, at, value);
+		const waiting = Atomics.waitAsync(words, at, value);
 		return waiting.async ? waiting.value : undefined;
 	},
 	ring: (words, at) => void Atomics.notify(words, at),

@@ -1,6 +1,5 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import zlib from "node:zlib";
 import { condaProgram } from "@skein/testkit";
 import { beforeEach, expect, it } from "vitest";
 import { read, useScratchFiles } from "../formats/scratch-files.js";
@@ -51,10 +50,9 @@ it.each(["snappy", "gzip", "brotli", "lz4", "zstd"])(
 	async (codec) => {
 		const path = newPath(".parquet");
 		query(`COPY (${tableOf(2100)}) TO '${path}' (COMPRESSION ${codec}, ROW_GROUP_SIZE 2048)`);
-		const reading = read("parquet", path, { partitionBytes: 100 });
-		if (codec === "zstd" && !("zstdDecompressSync" in zlib)) return expect(reading).rejects.toThrow("Node.js 22.15");
-		expect((await reading).partitions).toHaveLength(2);
-		expect((await reading).rows).toEqual(rowsOf(2100));
+		const { partitions, rows } = await read("parquet", path, { partitionBytes: 100 });
+		expect(partitions).toHaveLength(2);
+		expect(rows).toEqual(rowsOf(2100));
 	},
 );
 

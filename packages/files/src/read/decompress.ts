@@ -14,8 +14,6 @@ type Coding = Compression | "br" | "deflate";
 /** Yields the bytes of a file from an offset on. */
 type ReadFrom = (offset: number) => AsyncGenerator<Uint8Array>;
 
-const { createZstdDecompress } = zlib as { createZstdDecompress?: (options: object) => Transform };
-
 /** Each chunk of output costs a round trip to the thread pool. */
 const STREAM_OPTIONS = { chunkSize: 256 * 1024 };
 
@@ -43,11 +41,7 @@ const UNSUPPORTED: Readonly<Record<string, RegExp>> = {
 export function compressionOf(head: Buffer, name: string): Compression | undefined {
 	const binary = head.toString("latin1", 0, 512);
 	if (binary.startsWith("\x1f\x8b")) return "gzip";
-	if (/^(?:\(\xb5\/\xfd|[P-_]\*M\x18)/.test(binary)) {
-		if (createZstdDecompress !== undefined) return "zstd";
-		const remedy = "use Node.js 22.15 or newer, or decompress it first";
-		throw fileError("EINVAL", `${name} is compressed with zstd, which Node.js ${process.version} lacks; ${remedy}`);
-	}
+	if (/^(?:\(\xb5\/\xfd|[P-_]\*M\x18)/.test(binary)) return "zstd";
 	// Brotli has no signature.
 	const isBrotli = name.endsWith(".br") && /[\0-\x08]/.test(binary);
 	const format = isBrotli
@@ -67,8 +61,7 @@ export function codingsOf(header: string): Coding[] {
 		.replaceAll("x-gzip", "gzip")
 		.split(",")
 		.map((name) => name.trim());
-	const isKnown = (name: string): name is Coding =>
-		/^(?:gzip|br|deflate)$/.test(name) || (name === "zstd" && createZstdDecompress !== undefined);
+	const isKnown = (name: string): name is Coding => /^(?:gzip|br|deflate|zstd)$/.test(name);
 	return names.every(isKnown) ? names.reverse() : [];
 }
 
@@ -115,7 +108,7 @@ async function* unzstd(chunks: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8
 	while (await input.hasMore()) {
 		const magic = await input.take(4);
 		if (magic.readUInt32LE() === ZSTD_MAGIC)
-			yield* through(zstdFrame(magic, input), createZstdDecompress!(STREAM_OPTIONS));
+			yield* through(zstdFrame(magic, input), zlib.createZstdDecompress(STREAM_OPTIONS));
 		else if ((magic.readUInt32LE() & ~0xf) === SKIPPABLE_MAGIC) await input.skip((await input.take(4)).readUInt32LE());
 		else throw new Error("unknown data follows a frame");
 	}

@@ -5,7 +5,7 @@ import type { TypeModel } from "@skein/macros/types";
 import type { Signature } from "../exposed-functions.js";
 import { bufferTypes } from "../json/write-json.js";
 import { parsedBody } from "./parsed-body.js";
-import { charsetOf, decodeWith } from "./read-form.js";
+import { charsetOf } from "./read-form.js";
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
@@ -79,7 +79,7 @@ export function decodeText(bytes: Buffer, type: string | undefined): string {
 	const detected = textEncodingOf(bytes);
 	const encoding = detected === "utf-8" ? charsetOf(type) : detected;
 	try {
-		return encoding === "utf-8" ? utf8.decode(bytes) : decodeWith(new TextDecoder(encoding, { fatal: true }), bytes);
+		return encoding === "utf-8" ? utf8.decode(bytes) : new TextDecoder(encoding, { fatal: true }).decode(bytes);
 	} catch (cause) {
 		if (cause instanceof RangeError)
 			throw new SkeinError("SKEIN_GATEWAY_ENCODING", `the body's charset ${encoding} is not supported; send UTF-8`);

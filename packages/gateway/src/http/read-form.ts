@@ -11,10 +11,6 @@ export const looksLikeJson = (body: string): boolean =>
 
 export const charsetOf = (type = ""): string => /charset\s*=\s*"?([^\s";]+)/i.exec(type)?.[1]?.toLowerCase() ?? "utf-8";
 
-/** Without `stream`, Node 20 decodes windows-1252 as Latin-1, which has no euro sign. */
-export const decodeWith = (decoder: InstanceType<typeof TextDecoder>, bytes: Uint8Array): string =>
-	decoder.decode(bytes, { stream: true }) + decoder.decode();
-
 /** @throws SKEIN_GATEWAY_BODY */
 export async function readForm(body: Buffer, type: string): Promise<Record<string, unknown>> {
 	const fields = isUrlEncoded(type) ? readUrlEncoded(body, charsetOf(type)) : await readMultipart(body, type);
@@ -54,7 +50,7 @@ function readUrlEncoded(body: Buffer, charset: string): Field[] {
 		const bytes = escaped
 			.replaceAll("+", " ")
 			.replace(/%([\da-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
-		return decodeWith(decoder, Buffer.from(bytes, "latin1"));
+		return decoder.decode(Buffer.from(bytes, "latin1"));
 	};
 	const pairs = body.toString("latin1").matchAll(/(?=[^&])([^&=]*)=?([^&]*)/g);
 	return Array.from(pairs, ([, name, value]) => [decode(name!), decode(value!)]);

@@ -1,6 +1,6 @@
 /** The HTTP server of `skein gateway`. */
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type ServerOptions, type ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { type HttpAddress, listenHttp } from "@skein/kernel/http";
 import { closeServer } from "../close-server.js";
 import { openGateway } from "./open-gateway.js";
@@ -20,8 +20,8 @@ export interface HttpGateway {
 export async function serveHttp(options: Omit<GatewayOptions, "prefix">, listenAt: HttpAddress): Promise<HttpGateway> {
 	const gateway = openGateway({ ...options, prefix: "" });
 	const upgrades = (request: IncomingMessage): boolean => isSocketRequest(pathOf(request.url), request);
-	// Node.js 20 ignores this option.
-	const server = createServer({ shouldUpgradeCallback: upgrades } as ServerOptions);
+	// Bun 1.3 ignores this option, so the listener checks again.
+	const server = createServer({ shouldUpgradeCallback: upgrades });
 	server.on("request", (request, response) => gateway.handle(pathOf(request.url), request, response));
 	server.on("upgrade", (request, socket, head) =>
 		(upgrades(request) ? gateway.upgrade : ignoreUpgrade)(request, socket, head),

@@ -28,11 +28,6 @@ const warnOfWrites = (what = "files"): void =>
 		`a worker thread ends although it has not finished writing ${what} within ${TIMEOUT_MS / 1_000} s. Await the writes in the function`,
 	);
 
-/** Node.js 20 has this, but ES2023 does not. */
-const { waitAsync } = Atomics as unknown as {
-	waitAsync(words: Int32Array, index: number, value: number): { readonly value: unknown };
-};
-
 export class ThreadDisposal implements ValueHolder {
 	/** What the thread gets. The port is moved to it. */
 	readonly end: DisposalEnd;
@@ -72,7 +67,7 @@ export class ThreadDisposal implements ValueHolder {
 
 	async dispose(): Promise<void> {
 		if (!this.hasValues) return;
-		const disposed = Promise.resolve(waitAsync(this.#holds, 0, 1).value);
+		const disposed = Promise.resolve(Atomics.waitAsync(this.#holds, 0, 1).value);
 		this.#ports.port1.postMessage(false);
 		if (!(await within(TIMEOUT_MS, disposed))) warnOfDisposal(BLOCKED);
 	}
@@ -150,6 +145,6 @@ export class ThreadDisposal implements ValueHolder {
 
 async function untilZero(word: Int32Array): Promise<void> {
 	for (let count = Atomics.load(word, 0); count > 0; count = Atomics.load(word, 0)) {
-		await waitAsync(word, 0, count).value;
+		await Atomics.waitAsync(word, 0, count).value;
 	}
 }

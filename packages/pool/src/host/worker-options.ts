@@ -22,7 +22,7 @@ export interface WorkerOptions {
 
 /** Node.js gives a thread a stack of this size. */
 const DEFAULT_STACK_MB = 4;
-/** The limit of Node.js 20. */
+/** V8's own limit before version 13. */
 const MAX_YOUNG_GENERATION_MB = 48;
 
 /** All long flags but the common ones that threads know. */
@@ -93,7 +93,7 @@ function stackLimit(): ResourceLimits {
  * survives. A pool has one for each core. Elsewhere V8's own limit is lower, and stays.
  */
 function youngGenerationLimit(): ResourceLimits {
-	if (Number.parseInt(process.versions.v8, 10) < 13 || platform.isBun) return {};
+	if (platform.isBun) return {};
 	const isLarge = process.getBuiltinModule("node:v8").getHeapStatistics().heap_size_limit > 2 ** 31;
 	return isLarge ? { maxYoungGenerationSizeMb: MAX_YOUNG_GENERATION_MB } : {};
 }

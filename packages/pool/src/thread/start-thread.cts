@@ -7,13 +7,10 @@
 
 const { workerData } = require("node:worker_threads") as typeof import("node:worker_threads");
 
-/** Node has these two from 22.10 on. They concern only the thread that calls them. */
-const { enableCompileCache, flushCompileCache } = require("node:module") as {
-	enableCompileCache?: (directory: string) => unknown;
-	flushCompileCache?: () => void;
-};
+/** These two concern only the thread that calls them. Bun 1.3 and Deno 2.9 lack one or both, and get no `compileCache`. */
+const { enableCompileCache, flushCompileCache } = require("node:module") as typeof import("node:module");
 
-if (workerData.compileCache !== undefined) enableCompileCache!(workerData.compileCache);
+if (workerData.compileCache !== undefined) enableCompileCache(workerData.compileCache);
 
 /** The import begins at once, because piscina asks for the channel only after the host's event loop has turned. */
 const entry: Promise<{ openWorkerChannel(opening: unknown): number }> = import(workerData.entry);

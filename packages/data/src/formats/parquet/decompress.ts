@@ -4,12 +4,10 @@ import zlib from "node:zlib";
 type Decompress = (input: Uint8Array, options: { maxOutputLength: number }) => Uint8Array;
 
 const withZlib =
-	(decompress: Decompress | undefined) =>
-	(input: Uint8Array, length: number): Uint8Array => {
-		if (decompress === undefined) throw new Error("it is compressed with zstd, which needs Node.js 22.15 or newer");
+	(decompress: Decompress) =>
+	(input: Uint8Array, length: number): Uint8Array =>
 		// The copy keeps values from sharing the memory of Node's buffer pool.
-		return length === 0 ? new Uint8Array() : new Uint8Array(decompress(input, { maxOutputLength: length }));
-	};
+		length === 0 ? new Uint8Array() : new Uint8Array(decompress(input, { maxOutputLength: length }));
 
 const refuse = (codec: string) => (): never => {
 	throw new Error(`it is compressed with ${codec}; write it with Snappy, gzip, Brotli, zstd or LZ4_RAW instead`);
@@ -18,7 +16,7 @@ const refuse = (codec: string) => (): never => {
 export const DECOMPRESSORS = {
 	GZIP: withZlib(zlib.gunzipSync),
 	BROTLI: withZlib(zlib.brotliDecompressSync),
-	ZSTD: withZlib((zlib as { zstdDecompressSync?: Decompress }).zstdDecompressSync),
+	ZSTD: withZlib(zlib.zstdDecompressSync),
 	LZ4_RAW: decompressLz4,
 	LZ4: refuse("Hadoop's deprecated variant of LZ4"),
 	LZO: refuse("LZO"),
