@@ -34,7 +34,7 @@ const names = readdirSync(built("skein/src"))
 	.filter((file) => file.endsWith(".ts"))
 	.map((file) => basename(file, ".ts"));
 
-/** What the macro and the runtime share. The macro's loader thread must not load the runtime with it. */
+/** What the macro and the runtime share. The loader must not load the runtime with it. */
 const WORDS = {
 	name: "words",
 	test: /[\\/]packages[\\/](?:kernel[\\/]dist|macros[\\/]dist[\\/]slice-query)/,

@@ -1,6 +1,6 @@
 /**
  * Records which text of each of the program's files the loaders of this process have read. The record is a hash table in
- * shared memory that threads inherit, so it needs no messages, and also works in the hooks thread of Node.js.
+ * shared memory that threads inherit, so it needs no messages.
  */
 import { readFileSync } from "node:fs";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
@@ -51,6 +51,6 @@ function findSlot(file: string): BigUint64Array | undefined {
 	return undefined;
 }
 
-/** A thread whose hooks run elsewhere need not load `node:crypto`. */
+/** A thread that reads no such file need not load `node:crypto`. */
 const hashOf = (data: string | Buffer): bigint =>
 	process.getBuiltinModule("node:crypto").createHash("sha256").update(data).digest().readBigUInt64LE();

@@ -1,7 +1,7 @@
 /** Tests the checks of an entry with functions that have no body, and with code on which a check fails. */
 import { transformSource } from "@skein/macros";
-import { createSourceLoader } from "@skein/macros/names";
 import { afterEach, expect, it, vi } from "vitest";
+import { createSourceLoader } from "../dist/loader/load-source.js";
 import { createProgram, type ProgramFixture } from "./program-fixture.ts";
 
 afterEach(() => void vi.restoreAllMocks());

@@ -1,8 +1,12 @@
-/**
- * The hooks that Node calls, either on its own thread (`module.register`) or on ours (`module.registerHooks`). Both use
- * the same code.
- */
+/** The hooks for `module.registerHooks`. They see both `import` and `require`. */
 
+import type {
+	LoadHookContext,
+	RegisterHooksOptions,
+	ResolveFnOutput,
+	ResolveHookContext,
+	ResolveHookSync,
+} from "node:module";
 import { fileURLToPath } from "node:url";
 import { decodeText, findExecutable, SkeinError, withoutStack } from "@skein/kernel";
 import { isLoggingLoads, logFile, logLink } from "../load-log.js";
@@ -19,33 +23,11 @@ export interface HookOptions {
 	readonly runtimeParents: readonly string[];
 }
 
-interface Resolved {
-	url: string;
-	format?: string | null | undefined;
-	shortCircuit?: boolean | undefined;
-}
-interface ResolveContext {
-	parentURL?: string | undefined;
-	conditions?: readonly string[];
-}
-interface LoadContext {
-	format?: string | null | undefined;
-	conditions?: readonly string[];
-}
-type Maybe<T> = T | Promise<T>;
-type NextResolve = (specifier: string, context?: ResolveContext) => Maybe<Resolved>;
-type NextLoad = (url: string, context?: object) => Maybe<object>;
-
-export interface LoaderHooks {
-	resolve(specifier: string, context: ResolveContext, next: NextResolve): Maybe<Resolved>;
-	load(url: string, context: LoadContext, next: NextLoad): Maybe<object>;
-}
-
 /** `require` needs a path and not a URL. */
 const asRequested = (found: string, kind: "import" | "require"): string =>
 	kind === "require" && found.startsWith("file:") ? fileURLToPath(found) : found;
 
-export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions): LoaderHooks {
+export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions): RegisterHooksOptions {
 	const loadSource = createSourceLoader({ inThread: slicedEntries.length > 0 });
 	const rules = createSpecifierRules();
 	const sliced = new Set(slicedEntries);
@@ -55,22 +37,21 @@ export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions
 	let entry: string | undefined;
 	/** The URLs that the entry imports without using a name from them. */
 	const forEffect = new Set<string>();
-	const finish = (resolved: Resolved, specifier: string, { parentURL }: ResolveContext): Resolved => {
+	const finish = (resolved: ResolveFnOutput, specifier: string, { parentURL }: ResolveHookContext): ResolveFnOutput => {
 		if (isLoggingLoads && resolved.url.startsWith("file:")) logLink(specifier, parentURL, fileURLToPath(resolved.url));
 		if (parentURL === undefined && slicedEntries.length === 0) entry = resolved.url;
 		return { ...resolved, url: sliceOfEntry(resolved.url, sliced) };
 	};
-	const find: LoaderHooks["resolve"] = (specifier, context, next) => {
+	const find: ResolveHookSync = (specifier, context, next) => {
 		const { parentURL, conditions } = context;
 		const kind = conditions?.includes("require") === true ? "require" : "import";
-		return orElse(
-			() => next(asRequested(rules.before(specifier, parentURL, kind), kind), context),
-			(error) => {
-				const found = rules.after(specifier, parentURL, kind);
-				if (found === undefined) throw error;
-				return next(asRequested(found, kind), context);
-			},
-		);
+		try {
+			return next(asRequested(rules.before(specifier, parentURL, kind), kind), context);
+		} catch (error) {
+			const found = rules.after(specifier, parentURL, kind);
+			if (found === undefined) throw error;
+			return next(asRequested(found, kind), context);
+		}
 	};
 	return {
 		resolve(specifier, context, next) {
@@ -78,12 +59,10 @@ export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions
 			if (own !== undefined) return { url: own, format: "module", shortCircuit: true };
 			if (specifier === DEFAULT_REGISTER_IMPORT || (isExecutable && specifier === "skein"))
 				return resolveRuntime(context, (from) => next(specifier, from), runtimeParents);
-			if (!specifier.endsWith(EFFECT_QUERY))
-				return then(find(specifier, context, next), (one) => finish(one, specifier, context));
-			return then(find(specifier.slice(0, -EFFECT_QUERY.length), context, next), (one) => {
-				forEffect.add(one.url);
-				return finish(one, specifier, context);
-			});
+			if (!specifier.endsWith(EFFECT_QUERY)) return finish(find(specifier, context, next), specifier, context);
+			const resolved = find(specifier.slice(0, -EFFECT_QUERY.length), context, next);
+			forEffect.add(resolved.url);
+			return finish(resolved, specifier, context);
 		},
 		load(url, context, next) {
 			if (isLoggingLoads && url.startsWith("file:")) logFile(fileURLToPath(url));
@@ -104,7 +83,7 @@ const OWN_DIRECTORY = /^(.*\/node_modules\/skein\/dist\/)internal\/[\w-]+\.js$/.
 const OWN_FILE = /^(?:internal\/)?[\w-]+\.js$/;
 
 /** Each thread resolves about a hundred imports among Skein's own files, and Node would examine the disk for each. */
-function findOwnModule(specifier: string, { parentURL = "", conditions }: ResolveContext): string | undefined {
+function findOwnModule(specifier: string, { parentURL = "", conditions }: ResolveHookContext): string | undefined {
 	if (!specifier.startsWith("./") || !isOwnModule(parentURL) || conditions?.includes("require")) return undefined;
 	const url = parentURL.slice(0, parentURL.lastIndexOf("/")) + specifier.slice(1);
 	return isOwnModule(url) ? url : undefined;
@@ -114,35 +93,23 @@ const isOwnModule = (url: string): boolean =>
 	OWN_DIRECTORY !== undefined && url.startsWith(OWN_DIRECTORY) && OWN_FILE.test(url.slice(OWN_DIRECTORY.length));
 
 /** True with and without `with { type: "json" }`. A program may import one file both ways. */
-const isJsonImport = (url: string, { conditions }: LoadContext): boolean =>
+const isJsonImport = (url: string, { conditions }: LoadHookContext): boolean =>
 	/^file:[^?#]*\.json(?:[?#]|$)/.test(url) && conditions?.includes("require") !== true;
 
 /** The import that the macro writes into a user's file must work even if the user's own package does not depend on Skein. */
 function resolveRuntime(
-	context: ResolveContext,
-	next: (context: ResolveContext) => Maybe<Resolved>,
+	context: ResolveHookContext,
+	next: (context: ResolveHookContext) => ResolveFnOutput,
 	parents: readonly string[],
-): Maybe<Resolved> {
-	const [parentURL, ...others] = parents;
-	const again = (error: unknown): Maybe<Resolved> => {
+): ResolveFnOutput {
+	try {
+		return next(context);
+	} catch (error) {
+		const [parentURL, ...others] = parents;
 		if (parentURL === undefined) throw error;
 		return resolveRuntime({ ...context, parentURL }, next, others);
-	};
-	return orElse(() => next(context), again);
-}
-
-/** An error is thrown on this thread, but is a rejected promise on the hooks thread. */
-function orElse(first: () => Maybe<Resolved>, second: (error: unknown) => Maybe<Resolved>): Maybe<Resolved> {
-	try {
-		const resolved = first();
-		return resolved instanceof Promise ? resolved.catch(second) : resolved;
-	} catch (error) {
-		return second(error);
 	}
 }
-
-const then = <T, U>(value: Maybe<T>, use: (value: T) => U): Maybe<U> =>
-	value instanceof Promise ? value.then(use) : use(value);
 
 /**
  * Creates a module from a JSON file that is imported without an import attribute, as TypeScript's compiler allows. The

@@ -1,4 +1,3 @@
-import * as nodeModule from "node:module";
 import { describe, expect, it } from "vitest";
 import { createProgram, withMacro } from "../program-fixture.js";
 
@@ -165,9 +164,7 @@ export default f(2);
 		expect(stderr).not.toContain("    at ");
 	});
 
-	it("with the macro in CommonJS TypeScript", async (context) => {
-		// If hooks run on a thread of their own, a CommonJS module that they return cannot require an ES module.
-		context.skip(!("registerHooks" in nodeModule), "needs module.registerHooks: Node 22 or later");
+	it("with the macro in CommonJS TypeScript", async () => {
 		const app =
 			'import { distributed } from "skein";\nimport { registered } from "skein";\nexport const f = distributed((a: number) => a);\nconsole.log(JSON.stringify(registered()));';
 		const [entry] = JSON.parse(await outputOf({ "app.cts": app }, "app.cts")) as { id: string; module: string }[];

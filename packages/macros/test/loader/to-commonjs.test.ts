@@ -1,9 +1,5 @@
-import * as nodeModule from "node:module";
 import { describe, expect, it } from "vitest";
 import { createProgram, withMacro } from "../program-fixture.js";
-
-/** If hooks run on a thread of their own, `require` does not use them. */
-const REQUIRE = "needs module.registerHooks: Node 22 or later";
 
 /** Runs a program whose files are CommonJS and TypeScript, and returns what it prints. */
 async function outputOf(files: Record<string, string>): Promise<string> {
@@ -24,8 +20,7 @@ console.log(fs.readFileSync === o.read, typeof path.join, typeof path.default, m
 		);
 	});
 
-	it("see values change, also in an import cycle", async (context) => {
-		context.skip(!("registerHooks" in nodeModule), REQUIRE);
+	it("see values change, also in an import cycle", async () => {
 		const files = {
 			"app.cts": 'import { n, add, late } from "./a.cjs"; add(); console.log(n, late());',
 			"a.cts":
@@ -35,8 +30,7 @@ console.log(fs.readFileSync === o.read, typeof path.join, typeof path.default, m
 		expect(await outputOf(files)).toBe("2 2");
 	});
 
-	it("pass on what other modules export, to modules as well", async (context) => {
-		context.skip(!("registerHooks" in nodeModule), REQUIRE);
+	it("pass on what other modules export, to modules as well", async () => {
 		const files = {
 			"app.cts": 'import("./user.mjs");',
 			"user.mts":
