@@ -55,7 +55,8 @@ const PASSIVE = /[\\/](?:packages[\\/](?:scheduler|transport|pool|settings)[\\/]
 
 /**
  * Nearly every module with functions loads these two. If it is CommonJS, it must find them linked: Node 20 ends the whole process
- * if a thread is ended while `require` links an ES module, and a short program ends its threads at any moment.
+ * if a thread is ended while `require` links an ES module, and a short program ends its threads at any moment. Later versions are
+ * not known to be free of this.
  */
 const AT_THREAD_START = 'import "../index.js";\nimport "../register-function.js";';
 

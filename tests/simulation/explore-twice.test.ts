@@ -1,4 +1,4 @@
-// Under `skein run` on Node 20, each `import()` asks the thread of the loader. Vitest has no such thread.
+// Tests the explorer with Skein's loader, which vitest does not use.
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 import { runCommand } from "../support/run-command.js";

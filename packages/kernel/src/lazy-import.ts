@@ -1,5 +1,5 @@
 /**
- * Imports a module at its first use, and only then. With loader hooks on Node 20, every `import()` asks another thread, even for a
+ * Imports a module at its first use, and only then. With hooks of `module.register`, every `import()` asks another thread, even for a
  * module that is loaded. That takes real time, which would make simulated runs non-deterministic.
  */
 

@@ -37,7 +37,7 @@ export interface ChannelOpening {
 	readonly loader: string;
 	/** Whether every module needs the loader, or only a sliced one. */
 	readonly loaderActive: boolean;
-	/** The URLs of modules that need no loader, even as slices. Under Node 20 the loader takes a thread of its own. */
+	/** The URLs of modules that need no loader, even as slices. */
 	readonly built?: readonly string[] | undefined;
 	/** The URLs of the program's own entry files, separated by spaces. Their top-level statements do not run in a thread. */
 	readonly slicedEntry: string;

@@ -51,7 +51,7 @@ import { Spawner } from "./spawner.js";
 import type { StreamHandle } from "./stream/stream-handle.js";
 import { openTracing } from "./trace/open-tracing.js";
 
-/** This is entered only by `run`, because on older versions of Node a single use slows down every promise of the process. */
+/** This is entered only by `run`, because under `--no-async-context-frame` a single use slows down every promise of the process. */
 const entered = new AsyncLocalStorage<Runtime>();
 /** A runtime may start with the first call of a request. What it does later for others belongs to no request. */
 const outside = AsyncLocalStorage.snapshot();

@@ -95,6 +95,7 @@ function sectionOf(zone, { list, isOnly, draw }) {
 	return section;
 }
 
+/** For browsers without `Map.groupBy`. */
 function groupBy(items, keyOf) {
 	const groups = new Map();
 	for (const item of items) groups.set(keyOf(item), [...(groups.get(keyOf(item)) ?? []), item]);

@@ -75,7 +75,7 @@ export async function openKernelMount(options: KernelMountOptions): Promise<Kern
 		isOpen = false;
 	};
 	let minor: number | undefined;
-	// Node.js 20 loads the reader's modules through libuv's pool, so no call may wait there for the mount before that.
+	// Node.js may load the reader's modules through libuv's pool, so no call may wait there for the mount before that.
 	const started = new Promise((resolve) => reader.once("message", resolve).once("exit", resolve));
 	// One at a time: each holds one of libuv's four pool threads until the source responds, which may need another.
 	startQueue = startQueue.then(async () => {

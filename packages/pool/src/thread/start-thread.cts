@@ -3,6 +3,7 @@
  *
  * Piscina tries `require` first. Under Node 20 an ES module must not be loaded that way: if a thread is terminated
  * while it loads a required ES module, the whole process ends with "FATAL ERROR: v8::Module::IsGraphAsync".
+ * Later versions are not known to be free of this.
  */
 
 const { workerData } = require("node:worker_threads") as typeof import("node:worker_threads");

@@ -13,7 +13,7 @@ export interface Import {
 	end?: number;
 }
 
-/** It also holds imports, because on Node 20 a second `AsyncLocalStorage` would slow down every promise. */
+/** It also holds imports, so that one context says whether code belongs to a task or to an import. */
 export class TaskStore<Task extends { readonly next?: Task | undefined }> extends AsyncLocalStorage<Task | Import> {
 	/** The task whose function runs at this moment, if nothing follows it across its awaits. */
 	#now: Task | undefined;

@@ -20,7 +20,7 @@ export interface TasksOptions {
 	readonly owner?: unknown;
 	/**
 	 * Whether the functions ask for their task only before their first await. Then nothing follows them across their
-	 * awaits, which would slow down all promises of the process on Node 20 and 22.
+	 * awaits, which would slow down all promises of the process under `--no-async-context-frame`.
 	 */
 	readonly asksAtOnce?: boolean | undefined;
 	/** Whether other nodes run tasks in this thread, too, as in tests. */

@@ -17,8 +17,8 @@ export interface ServiceOf<R> {
 	readonly runsOn: "main" | "thread";
 	/**
 	 * For services on the main thread: whether their functions call `currentTask()`, `currentService()` and `spawnFn` only
-	 * before their first `await`. Then the node does not follow the functions across awaits. On Node 20 and 22, following
-	 * them slows down all promises of the process from the first call on.
+	 * before their first `await`. Then the node does not follow the functions across awaits. Under `--no-async-context-frame`,
+	 * following them slows down all promises of the process from the first call on.
 	 */
 	readonly asksAtOnce?: boolean;
 	/**

@@ -49,7 +49,7 @@ export function mergeProfiles(threads: readonly ThreadProfile[]): CpuProfile {
 	return { nodes, startTime: 0, endTime, samples, timeDeltas: timeDeltas.slice(0, -1) };
 }
 
-/** Under Node.js 20, a thread sleeps in these functions while the thread of the loader works. */
+/** If the program has a loader of `module.register`, a thread sleeps in these functions while the thread of that loader works. */
 const isWaiting = ({ url, functionName }: Frame): boolean =>
 	url === "node:internal/modules/esm/hooks" && ["waitForWorker", "makeSyncRequest"].includes(functionName);
 
