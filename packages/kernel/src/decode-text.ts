@@ -18,8 +18,7 @@ type LineDecoder = (lines: Buffer) => string;
 export function decoderOf(encoding: string): LineDecoder {
 	if (encoding === "utf-8") return decodeUtf8;
 	const decoder = new TextDecoder(encoding, { ignoreBOM: true });
-	// Without `stream`, some versions of Node decode Windows-1252 as Latin-1, which lacks "€".
-	return (lines) => decoder.decode(lines, { stream: true }) + decoder.decode();
+	return (lines) => decoder.decode(lines);
 }
 
 const decodeUtf8 = (lines: Buffer): string => lines.toString(isAscii(lines) ? "latin1" : "utf8");
