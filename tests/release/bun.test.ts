@@ -105,7 +105,10 @@ import { durable, step } from "skein/durable";
 const flow = distributed({ idempotent: true }, () => step("one", () => 1));
 await (await durable().spawnFn(flow)).result().catch((error) => console.log(error.message));`,
 		});
-		expect((await runApp(project.folder)).stdout).toContain("workflows need promise hooks, which Bun lacks");
+		const { stdout, stderr } = await runApp(project.folder);
+		// Without SQLite, the run is refused before it is stored.
+		if (version.startsWith("1.3.")) expect(stderr).toContain("this version of Bun has no node:sqlite; use Node.js");
+		else expect(stdout).toContain("workflows need promise hooks, which Bun lacks");
 	});
 
 	it("a thread does not repeat Bun.write", async () => {

@@ -157,7 +157,7 @@ function open(file: string, missing: SqliteOptions["missing"]): Database {
 	if (sqlite === undefined)
 		throw missing(
 			platform.isBun
-				? "this version of Bun has no node:sqlite; use Bun 1.5 or Node.js"
+				? "this version of Bun has no node:sqlite; use Node.js"
 				: "node:sqlite is disabled; start Node.js without --no-experimental-sqlite",
 		);
 	markRunning();
