@@ -75,7 +75,7 @@ export const PROTOCOL = {
 	ciphers: "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384",
 	minVersion: "TLSv1.3",
 	maxVersion: "TLSv1.3",
-	/** With the default of Node 20, a new link costs ten times as much. */
+	/** With the default of Node 26, a handshake costs twice as much. */
 	ecdhCurve: "X25519:P-256",
 } as const;
 
