@@ -34,7 +34,7 @@ const names = readdirSync(built("skein/src"))
 	.filter((file) => file.endsWith(".ts"))
 	.map((file) => basename(file, ".ts"));
 
-/** What the macro and the runtime share. The macro's loader thread must not load the runtime with it. */
+/** What the macro and the runtime share. The loader must not load the runtime with it. */
 const WORDS = {
 	name: "words",
 	test: /[\\/]packages[\\/](?:kernel[\\/]dist|macros[\\/]dist[\\/]slice-query)/,
@@ -55,7 +55,8 @@ const PASSIVE = /[\\/](?:packages[\\/](?:scheduler|transport|pool|settings)[\\/]
 
 /**
  * Nearly every module with functions loads these two. If it is CommonJS, it must find them linked: Node 20 ends the whole process
- * if a thread is ended while `require` links an ES module, and a short program ends its threads at any moment.
+ * if a thread is ended while `require` links an ES module, and a short program ends its threads at any moment. Later versions are
+ * not known to be free of this.
  */
 const AT_THREAD_START = 'import "../index.js";\nimport "../register-function.js";';
 
@@ -74,7 +75,6 @@ async function bundle() {
 			),
 			// No entry exports it, and the simulation of events (tests/simulation/promises) needs it under a fixed name.
 			"internal/listen-to-actor": built("actors/dist/events/listen-to-actor.js"),
-			"internal/node-web-socket": built("client/dist/web-socket.js"),
 			"internal/register-bun": built("macros/dist/register-bun.js"),
 			"internal/skein": built("skein/bin/skein.js"),
 		},
@@ -116,12 +116,9 @@ async function bundle() {
 	}
 }
 
-/**
- * `skein/client` is one file that a page can load as it is. It imports `#web-socket` only where there is no global `WebSocket`.
- * Except for Node.js, package.json resolves that name to this same file, so that a page's bundle gets no further chunk.
- */
+/** `skein/client` is one file that a page can load as it is. */
 async function bundleClient() {
-	const build = await rolldown({ input: built("skein/dist/client.js"), platform: "neutral", external: "#web-socket" });
+	const build = await rolldown({ input: built("skein/dist/client.js"), platform: "neutral" });
 	// Names and lines stay, for stack traces.
 	const minify = { compress: { target: "es2022" }, mangle: false, codegen: { removeWhitespace: false } };
 	await build.write({ file: join(dist, "client.js"), comments: false, minify });

@@ -3,17 +3,15 @@
  *
  * Piscina tries `require` first. Under Node 20 an ES module must not be loaded that way: if a thread is terminated
  * while it loads a required ES module, the whole process ends with "FATAL ERROR: v8::Module::IsGraphAsync".
+ * Later versions are not known to be free of this.
  */
 
 const { workerData } = require("node:worker_threads") as typeof import("node:worker_threads");
 
-/** Node has these two from 22.10 on. They concern only the thread that calls them. */
-const { enableCompileCache, flushCompileCache } = require("node:module") as {
-	enableCompileCache?: (directory: string) => unknown;
-	flushCompileCache?: () => void;
-};
+/** These two concern only the thread that calls them. Bun 1.3 and Deno 2.9 lack one or both, and get no `compileCache`. */
+const { enableCompileCache, flushCompileCache } = require("node:module") as typeof import("node:module");
 
-if (workerData.compileCache !== undefined) enableCompileCache!(workerData.compileCache);
+if (workerData.compileCache !== undefined) enableCompileCache(workerData.compileCache);
 
 /** The import begins at once, because piscina asks for the channel only after the host's event loop has turned. */
 const entry: Promise<{ openWorkerChannel(opening: unknown): number }> = import(workerData.entry);
