@@ -1,8 +1,9 @@
 /** What the main thread sends to its worker threads about the commands of commander. */
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 
-export const COMMANDER = /[\\/]node_modules[\\/]commander[\\/]lib[\\/]command\.js$/;
+const COMMANDER = /[\\/]node_modules[\\/]commander[\\/]lib[\\/]command\.js$/;
 
 type Values = Record<string, unknown>;
 
@@ -36,9 +37,21 @@ export interface CommandCopy extends CommandShape {
 export const isParsed = ({ rawArgs, parent }: Command): boolean =>
 	rawArgs?.length !== 0 || (!!parent && isParsed(parent));
 
+/** The path of a script as the engine names it, by path or by URL. Undefined unless it has commander's class. */
+export function findCommanderFile(script = ""): string | undefined {
+	if (!COMMANDER.test(script)) return undefined;
+	return script.startsWith("file:") ? fileURLToPath(script) : script;
+}
+
+/** The exports of the copy of commander that has this file. From version 15 on it is an ES module, which `require` shares with `import`. */
+export const requireCommander = (
+	file: string,
+): { readonly program: Command; readonly Command: { prototype: object } } =>
+	createRequire(import.meta.url)(join(file, "../../index.js"));
+
 export const describeCommand = (command: Command, file: string): CommandShape => ({
 	file,
-	isDefault: createRequire(import.meta.url).cache[join(file, "../../index.js")]?.exports.program === command,
+	isDefault: requireCommander(file).program === command,
 	name: command.name(),
 	flags: command.options.map(({ flags }) => flags),
 	parent: command.parent ? describeCommand(command.parent, file) : undefined,

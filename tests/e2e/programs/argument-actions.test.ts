@@ -1,10 +1,10 @@
 /** Tests that threads do not repeat what a program's arguments ask for, however the program is written and built. */
-import { symlinkSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { addLibrary } from "../../support/add-library.js";
 import { CLI } from "../../support/start-node.js";
-import { COMPILER_OPTIONS, type UserProject, userProject } from "../../support/user-project.js";
+import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
 
 vi.setConfig({ testTimeout: 120_000 });
 
@@ -70,11 +70,6 @@ import { skein } from "skein/esbuild";
 const options = { bundle: true, minify: true, platform: "node", format: "esm", external: ["commander"] };
 await build({ ...options, entryPoints: ["app.js"], outdir: "out", plugins: [skein()] });`;
 
-function install({ folder }: UserProject, name: string): void {
-	const installed = fileURLToPath(new URL(`../../../node_modules/${name}`, import.meta.url));
-	symlinkSync(installed, join(folder, "node_modules", name));
-}
-
 it.each([
 	["skip it", MIGRATE, { stdout: "migrated\ntrue\n", stderr: "" }],
 	[
@@ -88,61 +83,93 @@ it.each([
 		"migrate.js": migrate,
 		"build.js": BUILD,
 	});
-	install(project, "esbuild");
+	addLibrary(project, "esbuild");
 	expect(await project.node("build.js")).toMatchObject({ code: 0, stderr: "" });
 	expect(await project.node("out/app.js", ...ARGS)).toMatchObject(expected);
 });
 
-it("a function has the options that commander has parsed for subcommands", async () => {
-	using project = userProject({
-		"app.js": `import { spawnFn } from "skein"; import { migrate, program } from "./cli.js"; import { tidy } from "./jobs.js";
+describe.each([
+	["14, which is CommonJS", "commander14"],
+	["15, which is an ES module", "commander"],
+])("with commander %s", (_, commander) => {
+	it("a function has the options that commander has parsed for subcommands", async () => {
+		using project = userProject({
+			"app.js": `import { spawnFn } from "skein"; import { migrate, program } from "./cli.js"; import { tidy } from "./jobs.js";
 program.option("--limit <n>", "", Number).option("--url <url>", "", (text) => new URL(text));
 program.addCommand(migrate.action(async () => console.log(JSON.stringify(await spawnFn(tidy)))));
 await program.parseAsync();`,
-		"cli.js": `import { Command } from "commander";
+			"cli.js": `import { Command } from "commander";
 export const program = new Command().option("--dry-run"), migrate = new Command("migrate").option("--to <name>", "", "last");`,
-		"jobs.js": `import { distributed } from "skein"; import { migrate, program } from "./cli.js";
+			"jobs.js": `import { distributed } from "skein"; import { migrate, program } from "./cli.js";
 export const tidy = distributed(() => [migrate.optsWithGlobals(), migrate.getOptionValue("to"), program.opts()]);`,
+		});
+		addLibrary(project, commander);
+		const { stdout, stderr } = await project.node("app.js", ...ARGS, "--limit", "3", "--to", "v2");
+		const globals = { dryRun: true, limit: 3 };
+		expect([JSON.parse(stdout), stderr]).toEqual([[{ ...globals, to: "v2" }, "v2", globals], ""]);
+		const withInstance = await project.node("app.js", ...ARGS, "--url", "file:///a");
+		expect(withInstance.stderr).toMatch(/: jobs\.js:2:\d+ reads parsed command-line options/);
 	});
-	install(project, "commander");
-	const { stdout, stderr } = await project.node("app.js", ...ARGS, "--limit", "3", "--to", "v2");
-	const globals = { dryRun: true, limit: 3 };
-	expect([JSON.parse(stdout), stderr]).toEqual([[{ ...globals, to: "v2" }, "v2", globals], ""]);
-	const withInstance = await project.node("app.js", ...ARGS, "--url", "file:///a");
-	expect(withInstance.stderr).toMatch(/: jobs\.js:2:\d+ reads parsed command-line options/);
-});
 
-it("in a bundle and on a node, a function that reads these options is named, and gets them after following the warning", async () => {
-	const jobs = `import { distributed } from "skein"; import { program } from "./cli.js";
+	it("in a bundle and on a node, a function that reads these options is named, and gets them after following the warning", async () => {
+		const jobs = `import { distributed } from "skein"; import { program } from "./cli.js";
 export const tidy = distributed((options) => program.opts().dryRun);`;
-	using project = userProject({
-		"app.js": `import { spawnFn } from "skein"; import { program } from "./cli.js"; import { tidy } from "./jobs.js";
+		using project = userProject({
+			"app.js": `import { spawnFn } from "skein"; import { program } from "./cli.js"; import { tidy } from "./jobs.js";
 program.command("migrate").action(async () => console.log(await spawnFn(tidy, program.opts())));
 await program.parseAsync();`,
-		"cli.js": 'import { Command } from "commander"; export const program = new Command().option("--dry-run");',
-		"jobs.js": jobs,
-		"build.js": BUILD,
+			"cli.js": 'import { Command } from "commander"; export const program = new Command().option("--dry-run");',
+			"jobs.js": jobs,
+			"build.js": BUILD,
+		});
+		for (const name of [commander, "esbuild"]) addLibrary(project, name);
+		expect(await project.node("build.js")).toMatchObject({ code: 0 });
+		for (const command of [["out/app.js"], [CLI, "run", "app.js", "--nodes", "1", "--"]]) {
+			const { stderr } = await project.node(...command, ...ARGS);
+			expect(stderr).toMatch(/: jobs\.js:2:46 reads parsed command-line options.*spawnFn\(fn, options\)/);
+		}
+		writeFileSync(join(project.folder, "jobs.js"), jobs.replace("program.opts()", "options"));
+		expect(await project.node("app.js", ...ARGS)).toMatchObject({ stdout: "true\n", stderr: "" });
 	});
-	for (const name of ["commander", "esbuild"]) install(project, name);
-	expect(await project.node("build.js")).toMatchObject({ code: 0 });
-	for (const command of [["out/app.js"], [CLI, "run", "app.js", "--nodes", "1", "--"]]) {
-		const { stderr } = await project.node(...command, ...ARGS);
-		expect(stderr).toMatch(/: jobs\.js:2:46 reads parsed command-line options.*spawnFn\(fn, options\)/);
-	}
-	writeFileSync(join(project.folder, "jobs.js"), jobs.replace("program.opts()", "options"));
-	expect(await project.node("app.js", ...ARGS)).toMatchObject({ stdout: "true\n", stderr: "" });
-});
 
-it("a read of commander's options that the syntax does not show is named when it happens", async () => {
-	using project = userProject({
-		"app.js": `import { program } from "commander"; import { distributed, spawnFn } from "skein";
+	it("a read of commander's options that the syntax does not show is named when it happens", async () => {
+		using project = userProject({
+			"app.js": `import { program } from "commander"; import { distributed, spawnFn } from "skein";
 export const tidy = distributed(async (read) => (await import("commander")).program[read]().dryRun);
 program.option("--dry-run").command("migrate").action(() => spawnFn(tidy, "opts"));
 await program.parseAsync();`,
+		});
+		addLibrary(project, commander);
+		const { stderr } = await project.node("app.js", ...ARGS);
+		expect(stderr).toMatch(/opts\(\) of commander at .*app\.js:2:\d+ has no flags.*spawnFn\(fn, options\)/);
 	});
-	install(project, "commander");
-	const { stderr } = await project.node("app.js", ...ARGS);
-	expect(stderr).toMatch(/opts\(\) of commander at .*app\.js:2:\d+ has no flags.*spawnFn\(fn, options\)/);
+
+	it("a function in CommonJS has the options of a subclass of Command", async () => {
+		using project = userProject({
+			"app.cjs": `const { spawnFn } = require("skein"); const { program } = require("./cli.cjs"); const { tidy } = require("./jobs.cjs");
+program.command("migrate").action(async () => console.log(await spawnFn(tidy)));
+program.parseAsync();`,
+			"cli.cjs": `const { Command } = require("commander");
+class Tool extends Command {}
+exports.program = new Tool().option("--dry-run");`,
+			"jobs.cjs": `const { distributed } = require("skein"); const { program } = require("./cli.cjs");
+exports.tidy = distributed(() => program.opts().dryRun);`,
+		});
+		addLibrary(project, commander);
+		expect(await project.node("app.cjs", ...ARGS)).toMatchObject({ stdout: "true\n", stderr: "" });
+	});
+});
+
+it("an emitter that is not a command keeps its own rawArgs in a thread", async () => {
+	using project = userProject({
+		"app.js": `import { EventEmitter } from "node:events"; import { distributed, spawnFn } from "skein";
+class Job extends EventEmitter { constructor() { super(); this.rawArgs = []; } opts() { return "own"; } }
+export const read = distributed(() => [Object.getOwnPropertyDescriptor(new Job(), "rawArgs"), new Job().opts()]);
+console.log(JSON.stringify(await spawnFn(read)));`,
+	});
+	const { stdout, stderr } = await project.node("app.js", ...ARGS);
+	const property = { value: [], writable: true, enumerable: true, configurable: true };
+	expect([JSON.parse(stdout), stderr]).toEqual([[property, "own"], ""]);
 });
 
 it("an installed package that acts on the arguments does so once if the entry removes them before its first call", async () => {

@@ -1,11 +1,10 @@
 /** Tests that a function has the arguments, the environment, the Node.js flags and the terminal of its program. */
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { fileURLToPath } from "node:url";
 import { describe, expect, it, vi } from "vitest";
+import { addLibrary } from "../../support/add-library.js";
 import { runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
 import { type UserProject, userProject } from "../../support/user-project.js";
@@ -243,12 +242,14 @@ for (const word of ["one", "two"]) await spawnFn(print, word);
 	expect(stdout).toBe("one\nafter one\nchild\ntwo\nafter two\nchild\n");
 });
 
-function withLibraries(files: Readonly<Record<string, string>>): UserProject {
+const VERSIONS = [
+	["commander 14 and yargs 17", ["commander14", "yargs17"]],
+	["commander 15 and yargs 18", ["commander", "yargs"]],
+] as const;
+
+function withLibraries(parsers: readonly string[], files: Readonly<Record<string, string>>): UserProject {
 	const project = userProject(files);
-	for (const name of ["commander", "dotenv", "yargs"]) {
-		const installed = fileURLToPath(new URL(`../../../node_modules/${name}`, import.meta.url));
-		symlinkSync(installed, join(project.folder, "node_modules", name));
-	}
+	for (const name of [...parsers, "dotenv"]) addLibrary(project, name);
 	return project;
 }
 
@@ -282,15 +283,15 @@ console.log(...(await Promise.all(read.map((fn) => spawnFn(fn)))), ...(await spa
 `,
 };
 
-describe("functions that read the results of parseArgs, yargs, commander and dotenv", () => {
+describe.each(VERSIONS)("functions that read the results of parseArgs, dotenv, %s", (_, parsers) => {
 	it("get them on a node of `skein run`, without a warning", async () => {
-		using project = withLibraries(PARSERS);
+		using project = withLibraries(parsers, PARSERS);
 		const { stdout, stderr } = await project.skein("run", "app.js", "--nodes", "1", "--", "--dry-run");
 		expect({ stdout, stderr }).toEqual({ stdout: "true true true true orders true true true\n", stderr: "" });
 	});
 
 	it("are named with their lines if another node runs them, where values that are passed as arguments arrive", async () => {
-		using project = withLibraries(PARSERS);
+		using project = withLibraries(parsers, PARSERS);
 		const address = `unix://${join(project.folder, "far.sock")}`;
 		const flags = ["node", "--name", "far", "--entry", "app.js", "--transport", address, "--threads", "1"];
 		const node = fork(CLI, flags, { cwd: project.folder, execArgv: [], stdio: ["ignore", "ignore", "pipe", "ipc"] });
@@ -330,10 +331,11 @@ export const rateOf = distributed((currency) => rates.get(currency));
 	expect(await printed).toMatch(/rates\.js:3:1: warning SKEIN_MACRO_LEFT_OUT: .*"rates"/);
 });
 
-it("threads repeat neither the handler of a command nor an action that an argument asks for", async () => {
-	using project = withLibraries({
-		"migrate.js": 'if (process.argv.includes("charge")) console.log("migrated");\nexport const version = 2;',
-		"app.js": `import { distributed, spawnFn } from "skein";
+describe.each(VERSIONS)("with %s", (_, parsers) => {
+	it("threads repeat neither the handler of a command nor an action that an argument asks for", async () => {
+		using project = withLibraries(parsers, {
+			"migrate.js": 'if (process.argv.includes("charge")) console.log("migrated");\nexport const version = 2;',
+			"app.js": `import { distributed, spawnFn } from "skein";
 import yargs from "yargs";
 import { version } from "./migrate.js";
 const argv = yargs(process.argv.slice(2))
@@ -343,23 +345,27 @@ const argv = yargs(process.argv.slice(2))
 export const price = distributed(() => version * argv.rate);
 console.log(await spawnFn(price));
 `,
+		});
+		const charged = await project.node("app.js", "charge", "--rate", "3");
+		expect(charged).toMatchObject({ stdout: "migrated\ncharged\n6\n", stderr: "" });
+		expect(await project.node("app.js", "refund", "--rate", "4")).toMatchObject({
+			stdout: "refunded\n8\n",
+			stderr: "",
+		});
 	});
-	const charged = await project.node("app.js", "charge", "--rate", "3");
-	expect(charged).toMatchObject({ stdout: "migrated\ncharged\n6\n", stderr: "" });
-	expect(await project.node("app.js", "refund", "--rate", "4")).toMatchObject({ stdout: "refunded\n8\n", stderr: "" });
-});
 
-it("threads run no command of a module with functions, and a function that reads its options is warned of", async () => {
-	using project = withLibraries({
-		"app.js": 'import "./commands.js";',
-		"commands.js": `import { program } from "commander";
+	it("threads run no command of a module with functions, and a function that reads its options is warned of", async () => {
+		using project = withLibraries(parsers, {
+			"app.js": 'import "./commands.js";',
+			"commands.js": `import { program } from "commander";
 import { distributed, spawnFn } from "skein";
 export const tidy = distributed((given) => [given.dryRun, program.opts().dryRun]);
 program.option("--dry-run").action(async (options) => console.log(...(await spawnFn(tidy, options))));
 await program.parseAsync();
 `,
+		});
+		const { stdout, stderr } = await project.node("app.js", "--dry-run");
+		expect(stdout).toBe("true true\n");
+		expect(stderr).toMatch(/commands\.js:5:1: warning SKEIN_MACRO_LEFT_OUT: .*; pass the options to the function/);
 	});
-	const { stdout, stderr } = await project.node("app.js", "--dry-run");
-	expect(stdout).toBe("true true\n");
-	expect(stderr).toMatch(/commands\.js:5:1: warning SKEIN_MACRO_LEFT_OUT: .*; pass the options to the function/);
 });

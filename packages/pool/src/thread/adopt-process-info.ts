@@ -3,7 +3,6 @@ import { fileURLToPath } from "node:url";
 import { findExecutable, platform } from "@skein/kernel";
 import { keepBunConsoleBlocking } from "../bun-console.js";
 import type { ChannelOpening, TerminalSize } from "../channel-messages.js";
-import { COMMANDER } from "../command-copy.js";
 import { adoptCommands } from "./adopt-commands.js";
 import { protectWrittenFiles } from "./emptied-files.js";
 import { flushedAtExit, watchExitListeners } from "./exit-listeners.js";
@@ -19,7 +18,8 @@ export function adoptProcessInfo({ surroundings, logs, disposal, program, comman
 	// exists, and whose name no file of a program has. Piscina's is called `worker.js`.
 	process.argv.splice(1, 1, ...(surroundings?.firstArgument ?? [fileURLToPath(import.meta.url)]));
 	process.execPath = findExecutable()?.execPath ?? process.execPath;
-	watchCommonJs(commands);
+	watchCommonJs();
+	adoptCommands(commands);
 	// This comes first, so that it sees only the writes that happen.
 	watchPackageActions();
 	protectWrittenFiles(surroundings?.startedAt ?? performance.timeOrigin);
@@ -72,7 +72,7 @@ function ignoreCaseOfVariables(): void {
 	Object.setPrototypeOf(env, new Proxy(Object.getPrototypeOf(env), lookup));
 }
 
-function watchCommonJs(commands: ChannelOpening["commands"]): void {
+function watchCommonJs(): void {
 	const Module = process.getBuiltinModule("node:module");
 	const prototype = Module.prototype as unknown as { _compile(source: string, ...more: unknown[]): unknown };
 	const { _compile: compile } = prototype;
@@ -81,7 +81,6 @@ function watchCommonJs(commands: ChannelOpening["commands"]): void {
 		if (source.includes("module.parent")) this.parent ??= new Module(fileURLToPath(import.meta.url));
 		const result = compile.call(this, source, ...more);
 		if (SONIC_BOOM.test(this.filename)) this.exports = flushedAtExit(this.exports);
-		else if (COMMANDER.test(this.filename)) adoptCommands(this, commands);
 		return result;
 	};
 }
