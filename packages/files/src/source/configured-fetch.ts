@@ -58,7 +58,8 @@ const dispatcherOf = (version: number): Dispatcher | undefined =>
 	Reflect.get(globalThis, Symbol.for(`undici.globalDispatcher.${version}`));
 
 /** Whoever sets the dispatcher of the second interface also offers it through the first, in this wrapper. */
-const isAdapter = (dispatcher: Dispatcher | undefined): boolean => dispatcher?.constructor?.name === "Dispatcher1Wrapper";
+const isAdapter = (dispatcher: Dispatcher | undefined): boolean =>
+	dispatcher?.constructor?.name === "Dispatcher1Wrapper";
 
 function isDefault(dispatcher: Dispatcher | undefined): boolean {
 	if (dispatcher === undefined) return true;
