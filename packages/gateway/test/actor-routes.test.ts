@@ -283,18 +283,21 @@ describe("in the program's server", () => {
 		expect((await say({ connection: "upgrade", upgrade: "h2c" })).body.args).toEqual(["hi"]);
 	});
 
-	it.each([{}, { "transfer-encoding": "chunked" }])("refuses an upgrade that has lost its body (%j)", async (more) => {
-		const { server, gateway, say } = await fakeGateway();
-		server.on("upgrade", (request) => {
-			const response = new ServerResponse(request);
-			response.assignSocket(request.socket);
-			gateway.handle(
-				request,
-				response.on("finish", () => request.socket.destroySoon()),
-			);
-		});
-		expect((await say({ connection: "upgrade", upgrade: "h2c", ...more })).body.detail).toContain("`upgrade` header");
-	});
+	it.each([{}, { "transfer-encoding": "chunked" }])(
+		"reads the body of an upgrade that a plugin routes (%j)",
+		async (more) => {
+			const { server, gateway, say } = await fakeGateway();
+			server.on("upgrade", (request) => {
+				const response = new ServerResponse(request);
+				response.assignSocket(request.socket);
+				gateway.handle(
+					request,
+					response.on("finish", () => request.socket.destroySoon()),
+				);
+			});
+			expect((await say({ connection: "upgrade", upgrade: "h2c", ...more })).body.args).toEqual(["hi"]);
+		},
+	);
 
 	it("refuses a body of which middleware has read a part", async () => {
 		const { say } = await fakeGateway({}, (request) => once(request, "readable").then(() => request.read(1)));

@@ -15,6 +15,9 @@ export const platform = {
 	ignoresCase: id === "win32" || id === "darwin",
 	isBun: "Bun" in globalThis,
 	isDeno: "Deno" in globalThis,
+	/** Whether an HTTP server parses the body of a request that asks for an upgrade. Otherwise the body stays in the socket. */
+	parsesUpgradeBodies:
+		!("Bun" in globalThis || "Deno" in globalThis) && Number.parseInt(process.versions.node, 10) >= 26,
 	/** Whether `performance.now()` counts from the same moment in all threads of a process. */
 	hasSharedClock: !("Bun" in globalThis || "Deno" in globalThis),
 };

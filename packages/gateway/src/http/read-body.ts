@@ -1,11 +1,12 @@
 /** Reads a request body up to a size limit: as a string in any common encoding, or as raw bytes. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
-import { SkeinError, textEncodingOf } from "@skein/kernel";
+import { platform, SkeinError, textEncodingOf } from "@skein/kernel";
 import type { TypeModel } from "@skein/macros/types";
 import type { Signature } from "../exposed-functions.js";
 import { bufferTypes } from "../json/write-json.js";
 import { parsedBody } from "./parsed-body.js";
 import { charsetOf } from "./read-form.js";
+import { hasBody } from "./upgrades.js";
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
@@ -36,9 +37,9 @@ export async function readBody(request: IncomingMessage, maxBytes: number, setti
 	return body;
 }
 
-/** Node.js does not parse the body of an upgrade, which a WebSocket plugin may still route like any request. */
-const hasLostBody = ({ upgrade, headers }: IncomingMessage & { upgrade?: boolean }): boolean =>
-	upgrade === true && (Number(headers["content-length"]) > 0 || "transfer-encoding" in headers);
+/** A WebSocket plugin may route an upgrade like any request. */
+const hasLostBody = (request: IncomingMessage & { upgrade?: boolean }): boolean =>
+	!platform.parsesUpgradeBodies && request.upgrade === true && hasBody(request);
 
 /** Avoids `for await`: leaving that loop closes the connection, so the client could not read the error. */
 function collect(request: IncomingMessage, maxBytes: number, setting: string): Promise<Buffer[]> {

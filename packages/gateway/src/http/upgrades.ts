@@ -1,10 +1,13 @@
 /** Deals with the upgrade requests that do not become WebSocket connections of the gateway. */
-import { type IncomingMessage, type Server, STATUS_CODES } from "node:http";
+import { type IncomingMessage, type Server, ServerResponse, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
-import { SkeinError } from "@skein/kernel";
+import { platform } from "@skein/kernel";
 import { problemResponse } from "./problems.js";
 
 export const wantsWebSocket = ({ headers }: IncomingMessage): boolean => headers.upgrade?.toLowerCase() === "websocket";
+
+export const hasBody = ({ headers }: IncomingMessage): boolean =>
+	Number(headers["content-length"]) > 0 || "transfer-encoding" in headers;
 
 export const isSocketRequest = (path: string | undefined, request: IncomingMessage): boolean =>
 	path === "/socket" && wantsWebSocket(request);
@@ -27,17 +30,26 @@ export const serverOf = ({ socket }: IncomingMessage): Server | undefined =>
  * `curl --http2` offer an upgrade with ordinary requests.
  */
 export function ignoreUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
-	// Node.js wraps the socket if it goes on to parse the body itself.
-	if (socket !== request.socket) {
-		refuseUpgrade(
-			socket,
-			new SkeinError(
-				"SKEIN_GATEWAY_BODY",
-				"the gateway cannot switch protocols for this request; send it without an `upgrade` header",
-			),
-		);
-		return;
-	}
+	if (platform.parsesUpgradeBodies && hasBody(request)) serveParsed(request, socket);
+	else parseAgain(request, socket, head);
+}
+
+/**
+ * The body is on its way into `request`, so the server cannot parse it again. The connection ends with the response.
+ * @param stream what follows the body
+ */
+function serveParsed(request: IncomingMessage, stream: Duplex): void {
+	const { socket } = request;
+	const response = new ServerResponse(request);
+	response.shouldKeepAlive = false;
+	response.assignSocket(socket);
+	response.once("finish", () => socket.destroySoon());
+	stream.on("error", () => stream.destroy()).once("end", () => stream.destroy());
+	if (request.headers.expect?.toLowerCase() === "100-continue") response.writeContinue();
+	serverOf(request)!.emit("request", request, response);
+}
+
+function parseAgain(request: IncomingMessage, socket: Duplex, head: Buffer): void {
 	const { method, url, httpVersion, rawHeaders } = request;
 	const lines = rawHeaders.flatMap((name, at) =>
 		at % 2 === 1 || name.toLowerCase() === "upgrade" ? [] : `${name}: ${rawHeaders[at + 1]}\r\n`,
