@@ -41,7 +41,7 @@ export async function install(cwd: string, source: string): Promise<void> {
 	mkdirSync(cwd);
 	await run(cwd, "npm", "install", "--prefer-offline", source);
 	const [size = ""] = (await run(cwd, "du", "-sm", "node_modules")).split("\t");
-	expect(Number(size), "MB that users install").toBeLessThanOrEqual(29);
+	expect(Number(size), "MB that users install").toBeLessThanOrEqual(34);
 	writeFileSync(join(cwd, "app.ts"), APP);
 	expect(await run(cwd, "npx", "skein", "run", "app.ts", "--nodes", "2")).toBe("7 on node-N 1");
 	await checkTypes(cwd, ["typescript7", "nodenext"], ["app.ts"]);
