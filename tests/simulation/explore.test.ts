@@ -73,6 +73,18 @@ it("waits for a file, and names it when the run fails", async () => {
 	expect(message).toMatch(/because the program uses a file in explore\.test\.ts:\d+\./);
 });
 
+it("holds simulated time while a whole file is read", () =>
+	explore(
+		async () => {
+			// Real work that simulated time does not wait for occupies the threads of libuv, so the read takes a while.
+			for (let thread = 0; thread < 4; thread += 1) pbkdf2("", "", 100_000, 32, "sha256", () => undefined);
+			const start = performance.now();
+			await readFile(import.meta.filename);
+			expect(performance.now() - start).toBeLessThan(10);
+		},
+		{ runs: 1 },
+	));
+
 it("holds simulated time while a file is closed", () =>
 	explore(
 		async () => {

@@ -2,7 +2,8 @@
  * The thread's side of a session: hosts the actors of one home in one thread. It reports their exits to the home, and stops them when the
  * home is gone.
  */
-import { isSkeinError, nextTurn } from "@skein/kernel";
+import { isMainThread } from "node:worker_threads";
+import { type FileJobs, isSkeinError, nextTurn, watchFileJobs } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import {
 	type ActorEnd,
@@ -24,6 +25,9 @@ import { findTellsLeft, reportSentTells } from "./identity/sent-tells.js";
 import { ARRIVAL_TIMEOUT_MS } from "./identity/tell-reports.js";
 import { BatchedStarts } from "./make-batches.js";
 import { flushTells } from "./pending-tells.js";
+
+/** Starts with the first actor from `spawnActor` in a worker thread, because it slows down callbacks a little. */
+let fileJobs: FileJobs | undefined;
 
 export class ThreadSession implements CellOwner {
 	readonly home: string;
@@ -58,6 +62,7 @@ export class ThreadSession implements CellOwner {
 	add(cell: ActorCell): void {
 		this.#all.set(cell.id, cell);
 		this.#cells.add(cell);
+		if (fileJobs === undefined && !isMainThread && identityOf(cell.id) === undefined) fileJobs = watchFileJobs();
 	}
 
 	ended(cell: ActorCell, end: ActorEnd | undefined, next?: NextCell): void {
@@ -134,7 +139,7 @@ export class ThreadSession implements CellOwner {
 		for (const cell of this.#cells) {
 			if (identityOf(cell.id) === undefined && (!cell.isIdle || cell.timers > 0)) return false;
 		}
-		return process.getActiveResourcesInfo().every((kind) => kind === "MessagePort");
+		return fileJobs?.isBusy !== true && process.getActiveResourcesInfo().every((kind) => kind === "MessagePort");
 	}
 
 	/** @param id undefined means all actors */

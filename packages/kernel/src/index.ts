@@ -84,6 +84,7 @@ export { decoderOf, decodeText, guessingDecoder, isUtf8, textEncodingOf, UTF8_SE
 export { DescriptorSlots } from "./descriptor-slots.js";
 export { type ErrorCode, errorCodes } from "./error-codes.js";
 export { FailingRunners } from "./failing-runners.js";
+export { type FileJobs, watchFileJobs } from "./file-jobs.js";
 export { findExecutable } from "./find-executable.js";
 export { findMachine, hasCpuQuota } from "./find-machine.js";
 export {

@@ -1,6 +1,6 @@
 /** Detects real I/O in explored code. Simulated time waits for it, and a failed run reports it, because it is non-deterministic. */
 import { createHook } from "node:async_hooks";
-import { realClock } from "@skein/kernel";
+import { type FileJobs, realClock } from "@skein/kernel";
 import { Machine } from "../machine.js";
 
 /** The names of I/O requests in `process.getActiveResourcesInfo()`. `CloseReq` closes a `FileHandle`. */
@@ -26,7 +26,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
 const MAX_HOLD_MS = 10_000;
 
 /** Returns a function that says whether I/O is in flight that explored code may wait for. */
-export function createRealWorkWatch(): () => boolean {
+export function createRealWorkWatch(fileJobs: FileJobs): () => boolean {
 	const socketsIn = (kinds: readonly string[]): number => kinds.filter((kind) => kind === "TCPSocketWrap").length;
 	/** Open connections that nobody waits for. */
 	let idleSockets = socketsIn(process.getActiveResourcesInfo());
@@ -35,7 +35,7 @@ export function createRealWorkWatch(): () => boolean {
 		const kinds = process.getActiveResourcesInfo();
 		const sockets = socketsIn(kinds);
 		idleSockets = Math.min(idleSockets, sockets);
-		if (sockets === idleSockets && !kinds.some((kind) => IO_REQUESTS.has(kind))) {
+		if (sockets === idleSockets && !fileJobs.isBusy && !kinds.some((kind) => IO_REQUESTS.has(kind))) {
 			since = undefined;
 			return false;
 		}
