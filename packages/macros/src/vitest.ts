@@ -1,4 +1,6 @@
 /** `skein/vitest` adds the macro to vitest and vite. */
+import { createRequire } from "node:module";
+import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { createIdIndex } from "./id-index.js";
 import { isRuntimeBuild, isUserFile, nearestPackage, type PackageCache } from "./project/nearest-package.js";
@@ -100,11 +102,27 @@ export function skein({ threads = false, stores }: VitestOptions = {}): SkeinPlu
 	};
 }
 
-function warnOfProjects({ test }: { readonly test?: { readonly projects?: readonly unknown[] } }): void {
+interface RootConfig {
+	readonly root?: string;
+	readonly test?: { readonly projects?: readonly unknown[] };
+}
+
+function warnOfProjects({ root = ".", test }: RootConfig): void {
 	const projects = (test?.projects ?? []).map((project): Record<string, unknown> => Object(project));
-	if (projects.some((project) => project.test && !project.extends && !project.plugins))
+	if (projects.some((project) => project.test && !project.plugins && !(project.extends ?? inheritsByDefault(root))))
 		process.emitWarning(
 			'stores: "memory" does not apply to a vitest project without `extends: true` or the plugin, so its tests use the application\'s stores',
 			"SkeinWarning",
 		);
+}
+
+/** Projects extend the root from Vitest 5 on. */
+function inheritsByDefault(root: string): boolean {
+	try {
+		const { version } = createRequire(resolve(root, "package.json"))("vitest/package.json");
+		return Number.parseInt(version, 10) >= 5;
+	} catch {
+		// It is installed elsewhere, so the warning may be right.
+		return false;
+	}
 }
