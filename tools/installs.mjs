@@ -39,14 +39,14 @@ const MANAGERS = {
 	"npm --ignore-scripts": ["npm", "install", "--ignore-scripts", source],
 	"Yarn 1": ["node", join(tools, "yarn/bin/yarn.js"), "add", "--cache-folder", join(work, "yarn-1"), source],
 	"Yarn 4": ["node", join(tools, "@yarnpkg/cli-dist/bin/yarn.js"), "add", `skein@${source}`],
-	pnpm: ["node", join(tools, "pnpm/bin/pnpm.cjs"), "add", "--store-dir", join(work, "pnpm"), source],
+	pnpm: ["node", join(tools, "pnpm/bin/pnpm.mjs"), "add", "--store-dir", join(work, "pnpm"), source],
 };
 /** Not the names of packages, such as `process-warning`. */
 const COMPLAINS = /(?<![\w-])(?:warn(?:ing)?|error|incompatible|deprecated)\b/i;
 let failed = 0;
 
 try {
-	npm("tools", "yarn@1", "@yarnpkg/cli-dist@4", "pnpm@10");
+	npm("tools", "yarn@1", "@yarnpkg/cli-dist@4", "pnpm@12");
 	const { PATH: path = "" } = process.env;
 	for (const [manager, command] of Object.entries(MANAGERS)) check(manager, command, path);
 	checkProgram("Deno", ["deno", "run", "-A", "app.js"], path, RESPONSE);

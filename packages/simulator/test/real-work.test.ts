@@ -14,7 +14,7 @@ it("simulated time waits for a new connection that takes the place of an idle on
 		return socket;
 	};
 	const idle = await open();
-	const hasPendingIo = createRealWorkWatch();
+	const hasPendingIo = createRealWorkWatch({ isBusy: false, stop: () => undefined });
 	expect(hasPendingIo()).toBe(false);
 
 	idle.destroy();

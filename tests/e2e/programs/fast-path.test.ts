@@ -155,21 +155,14 @@ describe("the work that a call costs", () => {
 	}
 
 	/**
-	 * What one of a thousand calls of a turn costs, by Node's version: the functions that the main thread and the worker
+	 * What one of a thousand calls of a turn costs: the functions that the main thread and the worker
 	 * thread enter for it, and the bytes of heap that the main thread takes. `unix` is for the caller and the node
 	 * together. Whoever needs more for each call changes these numbers, and says why in the commit.
 	 */
 	const BUDGET = {
-		"20": {
-			local: { entered: 179, enteredInThread: 124, allocated: 2_000 },
-			unix: { entered: 307, enteredInThread: 124, allocated: 2_200 },
-		},
-		"24": {
-			local: { entered: 179, enteredInThread: 128, allocated: 2_000 },
-			unix: { entered: 307, enteredInThread: 128, allocated: 2_200 },
-		},
+		local: { entered: 179, enteredInThread: 128, allocated: 2_000 },
+		unix: { entered: 307, enteredInThread: 128, allocated: 2_200 },
 	};
-	const budget = BUDGET[process.versions.node.split(".", 1)[0] as keyof typeof BUDGET];
 
 	/** With a young generation of this size, nothing is collected while ten thousand calls are counted. */
 	const room = ["--min-semi-space-size=128", "--max-semi-space-size=128"];
@@ -181,16 +174,14 @@ describe("the work that a call costs", () => {
 		const { code, stdout, stderr } = await runCommand(process.execPath, args);
 		expect(code, stderr).toBe(0);
 		const cost = JSON.parse(stdout) as Cost;
-		if (budget !== undefined) {
-			const { entered, enteredInThread, allocated } = budget[where];
-			// A busy machine splits a turn now and then, which costs a few functions.
-			expect(cost.entered / entered, `${cost.entered} functions`).toBeLessThan(1.01);
-			expect(cost.enteredInThread / enteredInThread, `${cost.enteredInThread} functions`).toBeLessThan(1.02);
-			// How much V8 allocates also depends on what it has compiled by then.
-			expect(cost.allocated).toBeLessThan(allocated);
-			// A budget that is higher than the cost would allow the next change to add to it.
-			expect(cost.entered / entered, `only ${cost.entered} functions`).toBeGreaterThan(0.98);
-		}
+		const { entered, enteredInThread, allocated } = BUDGET[where];
+		// A busy machine splits a turn now and then, which costs a few functions.
+		expect(cost.entered / entered, `${cost.entered} functions`).toBeLessThan(1.01);
+		expect(cost.enteredInThread / enteredInThread, `${cost.enteredInThread} functions`).toBeLessThan(1.02);
+		// How much V8 allocates also depends on what it has compiled by then.
+		expect(cost.allocated).toBeLessThan(allocated);
+		// A budget that is higher than the cost would allow the next change to add to it.
+		expect(cost.entered / entered, `only ${cost.entered} functions`).toBeGreaterThan(0.98);
 		expect(cost.collections).toBe(0);
 		// Tables that keep their size and compiled code leave a few bytes. A leak of one object per call would be 50.
 		expect(cost.kept).toBeLessThanOrEqual(40);

@@ -41,7 +41,7 @@ export type NumbersOf<E extends ElementType> = E extends "f16" ? Float32Array<Ar
 /** What one element is in JavaScript: a bigint for 64-bit integers. */
 export type NumberOf<E extends ElementType> = E extends "i64" | "u64" ? bigint : number;
 
-/** `Float16Array` exists only from Node 24 on, so f16 data is held as raw bits. */
+/** The public type of f16 data is that of its raw bits, not `Float16Array`. */
 const word = new DataView(new ArrayBuffer(2));
 
 /** Rounds to the nearest f16. */
