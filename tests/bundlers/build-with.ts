@@ -97,7 +97,7 @@ const esbuildBuild: Build = async ({ folder, commonjs = false, ...options }) => 
 const packed = (folder: string, loader: object, commonjs: boolean) => ({
 	context: folder,
 	mode: "production" as const,
-	target: "node20",
+	target: "node26",
 	devtool: "source-map" as const,
 	entry: { app: entryOf(folder) },
 	...(commonjs ? {} : { experiments: { outputModule: true } }),

@@ -124,11 +124,11 @@ console.log("alike", await spawnFn(a, { alike: 1 }), await spawnFn(b, { alike: 1
 		await build({ folder, types: join(folder, "tsconfig.json") });
 		const copies = readdirSync(join(folder, "dist"), { recursive: true, encoding: "utf8" })
 			.filter((name) => /\.m?js$/.test(name))
-			.map((name) => readFileSync(join(folder, "dist", name), "utf8").split('{ alike: 1 }"').length - 1);
+			.map((name) => readFileSync(join(folder, "dist", name), "utf8").split(/\{ alike: 1 \}["`]/).length - 1);
 		// The two modules share their codec, which names the type. The program and its threads may each have a copy.
 		expect(Math.max(...copies)).toBe(1);
 		expect(copies.filter(Boolean).length).toBeLessThanOrEqual(2);
-		expect(readFileSync(join(folder, "dist/app.mjs"), "utf8")).toMatch(/contract: ?["'][0-9a-f]{16}["']/);
+		expect(readFileSync(join(folder, "dist/app.mjs"), "utf8")).toMatch(/contract: ?["'`][0-9a-f]{16}["'`]/);
 		const { stdout, stderr } = runProgram(folder);
 		expect(stderr).toBe("");
 		expect(stdout).toContain("where in a thread\n[ 1, 2 ]\n");

@@ -37,7 +37,7 @@ async function packIn(context: string, config: object): Promise<void> {
 	const compiler = webpack({
 		context,
 		mode: "none",
-		target: "node20",
+		target: "node26",
 		output: { path: join(context, "dist") },
 		module: { rules: [{ test: /\.ts$/, use }] },
 		plugins: [webpackSkein()],
@@ -87,7 +87,7 @@ it.each([
 	const compiler = await createCompiler({
 		context: folder,
 		mode: "none",
-		target: "node20",
+		target: "node26",
 		entry: "./src/app.js",
 		resolve: { alias: { "@": join(folder, "src") } },
 		output: { path: join(folder, "dist") },

@@ -51,7 +51,7 @@ const packed = ({ folder, input, dir }: Project) => ({
 	context: folder,
 	mode: "development" as const,
 	devtool: false as const,
-	target: "node20" as const,
+	target: "node26" as const,
 	entry: { app: input },
 	experiments: { outputModule: true } as object,
 	output: { path: dir, filename: "[name].js", module: true },

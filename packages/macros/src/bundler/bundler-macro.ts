@@ -37,8 +37,8 @@ export function tracerMark(path: string, isModule: boolean): string {
 	return `\n;globalThis.${TRACED} = function () { return ${file}; };\n`;
 }
 
-/** Removes the query and the fragment from the id of a module. The name of a directory may contain `#`. */
-export const fileOf = (id: string): string => id.replace(/\?.*$|#[^/\\]*$/, "");
+/** Removes the query and the fragment from the id of a module. The name of a directory may contain `#`, which rspack 2 escapes. */
+export const fileOf = (id: string): string => id.replace(/\?.*$|#[^/\\]*$/, "").replaceAll("\0#", "#");
 
 /** Ids begin with the name of the package, so a module that the macro has changed is outdated when its `package.json` changes. */
 export function watchPackage(bundler: Pick<UnpluginBuildContext, "addWatchFile">, file: string): void {
