@@ -22,20 +22,21 @@ interface Oxc {
 	readonly transformSync: typeof transform;
 }
 
-/** The newest syntax that the oldest supported Node can read. */
-const TARGET = "es2026";
+/** Only `using` is translated, so that a program also starts on an engine that lacks it. */
+const TARGET = "es2025";
 const HELPER = /"@oxc-project\/runtime\/helpers\/(\w+)"/g;
 
 const require = createRequire(import.meta.url);
 
 /**
- * Functions that translated code calls. Only legacy decorators need them with this target. In `dist` they are
+ * Functions that translated code calls. Only legacy decorators and `using` need them with this target. In `dist` they are
  * files of Skein.
  */
 const HELPERS: Readonly<Record<string, () => string>> = {
 	decorate: () => require.resolve("@oxc-project/runtime/helpers/decorate"),
 	decorateMetadata: () => require.resolve("@oxc-project/runtime/helpers/decorateMetadata"),
 	decorateParam: () => require.resolve("@oxc-project/runtime/helpers/decorateParam"),
+	usingCtx: () => require.resolve("@oxc-project/runtime/helpers/usingCtx"),
 };
 
 /** @throws SKEIN_MACRO_SYNTAX, SKEIN_MACRO_DECORATOR */
