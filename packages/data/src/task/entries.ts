@@ -5,26 +5,14 @@
 import { isThenable } from "@skein/kernel";
 import type { AnyFunction } from "@skein/registry";
 import { BATCH_VALUES, InitialValue } from "./blocks.js";
-import { copyKey, identityOf, mutablePartsOf, orderOf } from "./keys.js";
+import { type Group, Groups } from "./groups.js";
+import { copyKey, mutablePartsOf, orderOf } from "./keys.js";
 import { bind } from "./load-functions.js";
 import { checkpointAt, mapRemaining, throwIfAborted } from "./steps.js";
 import type { Batches, Shuffle } from "./task.js";
 
 /** Groups are passed on after exactly this many rows, which bounds their memory and is the same in each run. */
 const MAX_COMBINED_ROWS = 2 ** 18;
-
-/** V8 would move the objects of a literal to the old generation, and compile the loop again each time it decides that. */
-class Group {
-	readonly key: unknown;
-	value: unknown;
-
-	constructor(key: unknown, value: unknown) {
-		this.key = key;
-		this.value = value;
-	}
-}
-
-type Groups = Map<unknown, Group>;
 
 interface KeyedBatch {
 	readonly rows: readonly unknown[];
@@ -43,7 +31,7 @@ export async function* toEntries(batches: Batches, { key, fold }: Shuffle): Asyn
 	}
 	const initial = new InitialValue(fold === "count" ? 0 : fold.initial);
 	const add = fold === "count" ? (count: unknown) => (count as number) + 1 : bind(fold.add);
-	const groups: Groups = new Map();
+	const groups = new Groups();
 	let combined = 0;
 	for await (const rows of batches) {
 		const batch = { rows, keys: [], next: 0, end: 0 };
@@ -54,10 +42,10 @@ export async function* toEntries(batches: Batches, { key, fold }: Shuffle): Asyn
 			if (waiting !== undefined) await waiting;
 			throwIfAborted();
 			combined += batch.next - start;
-			if (batch.next > start && combined % MAX_COMBINED_ROWS === 0) yield drain(groups);
+			if (batch.next > start && combined % MAX_COMBINED_ROWS === 0) yield groups.drain();
 		}
 	}
-	yield drain(groups);
+	yield groups.drain();
 }
 
 /** Dates and arrays are copied at once, because the function may reuse them for the next row. */
@@ -106,13 +94,6 @@ function interleave(keys: readonly unknown[], rows: readonly unknown[]): unknown
 	return entries;
 }
 
-function drain(groups: Groups): unknown[] {
-	const entries: unknown[] = [];
-	for (const group of groups.values()) entries.push(group.key, group.value);
-	groups.clear();
-	return entries;
-}
-
 /** Stops at a key or value that is a promise, and then returns one. V8 optimizes this loop better outside of a generator. */
 function addRows(
 	batch: KeyedBatch,
@@ -126,19 +107,12 @@ function addRows(
 			keys[batch.next] = key;
 			return awaitKeys(rows, keyOf, keys);
 		}
-		const group = groups.get(identityOf(key)) ?? addGroup(groups, key, initial.copy());
+		const group = groups.find(key) ?? groups.add(key, initial.copy());
 		group.value = add(group.value, rows[batch.next++]);
 		if (isThenable(group.value)) return awaitValue(group);
 		checkpointAt(batch.next);
 	}
 	return undefined;
-}
-
-function addGroup(groups: Groups, key: unknown, value: unknown): Group {
-	// A substring would retain the whole text that it was cut from. A joined string is a copy, and is quick to compare.
-	const group = new Group(typeof key === "string" ? [key.slice(0, 1), key.slice(1)].join("") : copyKey(key), value);
-	groups.set(identityOf(group.key), group);
-	return group;
 }
 
 async function awaitValue(group: Group): Promise<void> {
@@ -149,21 +123,20 @@ async function awaitValue(group: Group): Promise<void> {
 export async function* mergeEntries(batches: Batches, { fold }: Shuffle): AsyncGenerator<unknown[]> {
 	if (fold === undefined) return yield* batches;
 	const merge = fold === "count" ? (a: unknown, b: unknown) => (a as number) + (b as number) : bind(fold.merge);
-	const groups: Groups = new Map();
+	const groups = new Groups();
 	for await (const entries of batches) {
 		for (let at = 0; at < entries.length; at += 2) {
 			const key = entries[at];
 			const value = entries[at + 1];
-			const identity = identityOf(key);
-			const group = groups.get(identity);
-			if (group === undefined) groups.set(identity, new Group(key, value));
+			const group = groups.find(key);
+			if (group === undefined) groups.add(key, value);
 			else {
 				const merged = merge(group.value, value);
 				group.value = isThenable(merged) ? await merged : merged;
 			}
 		}
 	}
-	yield drain(groups);
+	yield groups.drain();
 }
 
 export async function* toSortedRows(batches: Batches, shuffle: Shuffle): AsyncGenerator<unknown[]> {
