@@ -3,6 +3,7 @@
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 import { runCommand } from "../support/run-command.js";
+import { userProject } from "../support/user-project.js";
 
 const FOLDER = fileURLToPath(new URL(".", import.meta.url));
 
@@ -46,6 +47,18 @@ it("a program that imports skein/data loads no parser before it reads a file", a
 	expect(stderr).toBe("");
 	expect(stdout).toContain("dist/data.js");
 	expect(stdout).not.toMatch(/parquet|csv/);
+});
+
+it("a program that runs a dataset loads none of Node's modules for TLS, DNS, HTTP, child processes and web streams", async () => {
+	using project = userProject({
+		"app.js": `import { fromItems } from "skein/data";
+await fromItems([1]).count();
+console.log(process.moduleLoadList.join("\\n"));`,
+	});
+	const { stdout, stderr } = await project.node("app.js");
+	expect(stderr).toBe("");
+	expect(stdout).toMatch(/^NativeModule worker_threads$/m);
+	expect(stdout.match(/^NativeModule (?:tls|dns.*|https?|child_process|stream\/web)$/gm)).toBeNull();
 });
 
 it("the loader leaves the program's imports to Node, but not those among Skein's own files", async () => {

@@ -1,5 +1,4 @@
 /** Mounts and unmounts a FUSE file system that this process serves through `/dev/fuse`. */
-import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, statfsSync, writevSync } from "node:fs";
 import { stat, writeFile } from "node:fs/promises";
@@ -110,7 +109,7 @@ export async function openKernelMount(options: KernelMountOptions): Promise<Kern
 	return {
 		ready: startQueue,
 		closeSync() {
-			if (disconnect()) spawnSync(...unmountCommand(folder));
+			if (disconnect()) process.getBuiltinModule("node:child_process").spawnSync(...unmountCommand(folder));
 		},
 		write(parts) {
 			try {

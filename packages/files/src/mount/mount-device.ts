@@ -1,5 +1,4 @@
 /** Attaches `/dev/fuse` to a directory and detaches it, with the programs of the operating system. */
-import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, openSync, realpathSync } from "node:fs";
 import { stat, statfs } from "node:fs/promises";
@@ -115,6 +114,7 @@ async function mountAsUser(mountPoint: string, options: string): Promise<number>
 /** Returns the program's error output if it failed. @param file becomes its file descriptor 3 */
 export async function run(command: string, args: readonly string[], file?: number): Promise<string | undefined> {
 	const env = { ...process.env, _FUSE_COMMFD: "3" };
+	const { spawn } = process.getBuiltinModule("node:child_process");
 	const child = spawn(command, args, { env, stdio: ["ignore", "ignore", "pipe", file ?? "ignore"] });
 	let stderr = "";
 	child.stderr?.setEncoding("utf8").on("data", (text: string) => {
@@ -131,6 +131,7 @@ export async function run(command: string, args: readonly string[], file?: numbe
 
 /** Ends a mount that has no path any more. Returns false if this user cannot. @param minor its device number */
 export function abortConnection(minor: number): boolean {
+	const { spawnSync } = process.getBuiltinModule("node:child_process");
 	return spawnSync("/bin/sh", ["-c", abortScript(minor)], { stdio: "ignore", timeout: 5_000 }).status === 0;
 }
 
@@ -145,11 +146,13 @@ export function startWatchdog(minor: number, onError: (error: Error) => void): (
 		{ while read size rest < statm && [ "$size" != 0 ]; do sleep 1 || exit; done; ${abortScript(minor)}; } &
 		read line; kill -9 -$$`;
 	try {
-		const child = spawn("/bin/sh", ["-c", script, "skein-mount-watchdog"], {
-			cwd: realpathSync("/proc/self"),
-			stdio: ["pipe", "ignore", "ignore"],
-			detached: true,
-		});
+		const child = process
+			.getBuiltinModule("node:child_process")
+			.spawn("/bin/sh", ["-c", script, "skein-mount-watchdog"], {
+				cwd: realpathSync("/proc/self"),
+				stdio: ["pipe", "ignore", "ignore"],
+				detached: true,
+			});
 		child.on("error", onError).unref();
 		return () => void child.stdin?.destroy();
 	} catch (error) {

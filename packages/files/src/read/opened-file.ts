@@ -1,5 +1,5 @@
 /** An open file. Its bytes arrive in blocks, through the cache, and always belong to the version that was opened. */
-import { ReadableStream } from "node:stream/web";
+import type { ReadableStream } from "node:stream/web";
 import { type Clock, callTracing, type FileSource, type FileState, keepAliveUntil } from "@skein/kernel";
 import type { BlockCache } from "../cache/block-cache.js";
 import { fileError, isCancelled, nameBelow } from "../file-error.js";
@@ -99,7 +99,7 @@ export class OpenedFile implements AsyncDisposable {
 		warnOfUnknownOptions("stream", options, ["start", "once"]);
 		const { start = 0, once = false } = options;
 		const chunks = once ? this.#uncachedChunks(start, this.size) : this.#cachedChunks(start, this.size, false);
-		return ReadableStream.from(chunks) as ReadableStream<Uint8Array>;
+		return process.getBuiltinModule("node:stream/web").ReadableStream.from(chunks) as ReadableStream<Uint8Array>;
 	}
 
 	/**

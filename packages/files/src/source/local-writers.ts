@@ -1,5 +1,4 @@
 /** Detects the programs on this machine that write a file which a mount stores too. */
-import { execFile } from "node:child_process";
 import { constants } from "node:fs";
 import * as fs from "node:fs/promises";
 import { keepAliveUntil, platform, realClock, wait } from "@skein/kernel";
@@ -22,6 +21,7 @@ export const hasWriter = async (path: string): Promise<boolean> => (await detect
 function detectWriter(path: string): Promise<boolean | string> {
 	if (!platform.isLinux) return Promise.resolve("detecting writers needs Linux");
 	return new Promise((resolve) => {
+		const { execFile } = process.getBuiltinModule("node:child_process");
 		execFile("/usr/bin/perl", ["-e", LEASE_SCRIPT, path], { env: {}, timeout: LEASE_TIMEOUT_MS }, (failure, stdout) => {
 			if (failure === null || failure.code === 11) resolve(failure !== null);
 			else if (failure.killed === true) resolve(`the check for writers timed out after ${LEASE_TIMEOUT_MS / 1000} s`);

@@ -4,7 +4,7 @@
  * F1  readers see nothing before `close`, and after an error nothing is stored.
  * F2  only a few parts are in memory, however large the file is.
  */
-import { WritableStream } from "node:stream/web";
+import type { WritableStream } from "node:stream/web";
 import type { FileDraft, FileSource, FileState, FileWriting, IdleTimer } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { recordUse } from "../files-in-use.js";
@@ -70,6 +70,7 @@ export class WrittenFile implements AsyncDisposable {
 
 	/** Returns a web stream for `pipeTo`. Ending the stream closes the file, and an error discards it. */
 	stream(): WritableStream<string | Uint8Array> {
+		const { WritableStream } = process.getBuiltinModule("node:stream/web");
 		return new WritableStream({
 			write: (data) => this.write(data),
 			close: async () => void (await this.close()),

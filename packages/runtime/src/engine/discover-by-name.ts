@@ -2,7 +2,6 @@
  * Discovers nodes by a DNS name, and refreshes it periodically. In Kubernetes, for example, the name of a headless service has the
  * addresses of all running instances. Not every address has to be a node. This is only known after dialling.
  */
-import { lookup, resolveSrv } from "node:dns/promises";
 import { isIPv6 } from "node:net";
 import type { Clock, Discovery } from "@skein/kernel";
 
@@ -18,8 +17,9 @@ export interface Names {
 }
 
 const machineNames: Names = {
-	hosts: async (name) => (await lookup(name, { all: true })).map(({ address }) => address),
-	services: resolveSrv,
+	hosts: async (name) =>
+		(await process.getBuiltinModule("node:dns/promises").lookup(name, { all: true })).map(({ address }) => address),
+	services: (name) => process.getBuiltinModule("node:dns/promises").resolveSrv(name),
 };
 
 /** @param name `host:port` for the addresses of a host, or a name without a port for its SRV records */

@@ -5,10 +5,10 @@
  */
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { createSecureContext, type SecureContext } from "node:tls";
+import type { SecureContext } from "node:tls";
 import { decodeText, errorMessage, SkeinError } from "@skein/kernel";
 import { RevokedList } from "./revoked-list.js";
-import { PROTOCOL } from "./trust.js";
+import { loadTls, PROTOCOL } from "./trust.js";
 
 export interface CertificateOptions {
 	/** These are PEM files: the authority that all nodes trust, and the certificate and the key of this node. */
@@ -59,7 +59,7 @@ export class CertificateFiles {
 		const { cert, key } = this.#options;
 		try {
 			new X509Certificate(texts.ca);
-			return createSecureContext({ ...PROTOCOL, ...texts });
+			return loadTls().createSecureContext({ ...PROTOCOL, ...texts });
 		} catch (cause) {
 			const why = errorMessage(cause);
 			const message = `tls: ${cert} and ${key} are not a matching certificate and key, or the CA is invalid: ${why}`;

@@ -9,14 +9,14 @@
  */
 import { X509Certificate } from "node:crypto";
 import type { Server } from "node:net";
-import { type ConnectionOptions, connect, type TLSSocket, type TlsOptions, type Server as TlsServer } from "node:tls";
+import type { ConnectionOptions, TLSSocket, TlsOptions, Server as TlsServer } from "node:tls";
 import { type Clock, realClock, SkeinError } from "@skein/kernel";
 import type { TransportObserver } from "../transport-options.js";
 import { CertificateFiles, type CertificateOptions } from "./certificate-files.js";
 import { certificateName, fitsHost } from "./certificate-marks.js";
 import { Refusals, turnAway } from "./refusals.js";
 import { createTlsServer } from "./tls-server.js";
-import { Distrust, type OnTrusted, PROTOCOL, type Trust, type TrustChange } from "./trust.js";
+import { Distrust, loadTls, type OnTrusted, PROTOCOL, type Trust, type TrustChange } from "./trust.js";
 
 /** The milliseconds between two checks of the files, while there are links or listeners. */
 const POLL_INTERVAL_MS = 1_000;
@@ -94,7 +94,7 @@ export class CertificateTrust implements Trust {
 		const secureContext = this.#files.context!;
 		// Both sides check the certificates in their own code, so that each can report to the other what is wrong.
 		const judged = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
-		return connect({ ...options, ...PROTOCOL, ...judged, secureContext });
+		return loadTls().connect({ ...options, ...PROTOCOL, ...judged, secureContext });
 	}
 
 	createServer(options: TlsOptions, onSocket: OnTrusted): Server {

@@ -10,14 +10,7 @@
  */
 import { createHmac } from "node:crypto";
 import type { Server } from "node:net";
-import {
-	type ConnectionOptions,
-	connect,
-	createSecureContext,
-	type SecureContext,
-	type TLSSocket,
-	type TlsOptions,
-} from "node:tls";
+import type { ConnectionOptions, SecureContext, TLSSocket, TlsOptions } from "node:tls";
 import { platform, SkeinError } from "@skein/kernel";
 import { deriveKey } from "@skein/kernel/derive-key";
 import type { TransportObserver } from "../transport-options.js";
@@ -25,6 +18,7 @@ import { Refusals } from "./refusals.js";
 import { createTlsServer } from "./tls-server.js";
 import {
 	Distrust,
+	loadTls,
 	type OnTrusted,
 	PROTOCOL,
 	type SharedSecret,
@@ -74,7 +68,7 @@ const FAILED: Readonly<Record<string, string>> = {
 
 let context: SecureContext | undefined;
 /** This accepts no certificate, because only the key opens a link. It is created for the first link, since Bun refuses its ciphers. */
-const getContext = (): SecureContext => (context ??= createSecureContext({ ...PROTOCOL, ca: [] }));
+const getContext = (): SecureContext => (context ??= loadTls().createSecureContext({ ...PROTOCOL, ca: [] }));
 
 export class SecretTrust implements Trust {
 	#secret: SharedSecret;
@@ -142,7 +136,7 @@ export class SecretTrust implements Trust {
 	}
 
 	#connect(options: ConnectionOptions, key: Buffer, name: string): TLSSocket {
-		return connect({
+		return loadTls().connect({
 			...options,
 			...PROTOCOL,
 			secureContext: getContext(),

@@ -1,7 +1,7 @@
 /** The TLS server of a listener, which closes connections that do not finish their handshake. */
-import { createServer, type Server, type TLSSocket, type TlsOptions } from "node:tls";
+import type { Server, TLSSocket, TlsOptions } from "node:tls";
 import { realClock, scheduleResponseTimeout } from "@skein/kernel";
-import { PROTOCOL } from "./trust.js";
+import { loadTls, PROTOCOL } from "./trust.js";
 
 /** When Node.js reports a slow handshake. It leaves the socket open, even if the peer has hung up. */
 const SLOW_HANDSHAKE_MS = 5_000;
@@ -9,7 +9,7 @@ const SLOW_HANDSHAKE_MS = 5_000;
 const GRACE_MS = 25_000;
 
 export function createTlsServer(options: TlsOptions, onSecure: (socket: TLSSocket) => void): Server {
-	const server = createServer({ handshakeTimeout: SLOW_HANDSHAKE_MS, ...options, ...PROTOCOL }, onSecure);
+	const server = loadTls().createServer({ handshakeTimeout: SLOW_HANDSHAKE_MS, ...options, ...PROTOCOL }, onSecure);
 	return server.on("tlsClientError", ({ code }: NodeJS.ErrnoException, socket) => {
 		if (code !== "ERR_TLS_HANDSHAKE_TIMEOUT") return;
 		const { cancel } = scheduleResponseTimeout(realClock, GRACE_MS, () => socket.destroy());

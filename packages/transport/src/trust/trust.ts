@@ -3,6 +3,9 @@ import type { Server } from "node:net";
 import type { ConnectionOptions, TLSSocket, TlsOptions } from "node:tls";
 import { isSkeinError } from "@skein/kernel";
 
+/** Most programs encrypt nothing, and an import of `node:tls` would add about 20 ms to their start. */
+export const loadTls = (): typeof import("node:tls") => process.getBuiltinModule("node:tls");
+
 export interface Trust {
 	/** Resolves when the other methods may be called. Rejects with SKEIN_CONFIG_LOAD. */
 	ready(): Promise<void>;
