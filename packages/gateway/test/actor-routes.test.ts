@@ -41,6 +41,23 @@ describe("access", () => {
 		expect(authorize.mock.lastCall![1]).toEqual({ actor: "app/sell", key: "17", run: "sell" });
 	});
 
+	it("asks authorize for each key of a WebSocket, and again when it reconnects (S2)", async () => {
+		const allowed = new Set(["ann"]);
+		const { server, port, call, listeners } = await fakeGateway({ authorize: (_, { key }) => allowed.has(key) });
+		const client = connectClient(`http://127.0.0.1:${port}/api`);
+		onTestFinished(client.close);
+		const events = client.events("app/Room", "ann");
+		const [, socket] = await once(server, "upgrade");
+		await events.ready;
+		await expect(client.actor("app/Room", "tom").say("hi")).rejects.toMatchObject({ status: 401 });
+		await expect(client.events("app/Room", "tom").ready).rejects.toMatchObject({ status: 401 });
+		expect([call.mock.calls.length, listeners.size]).toEqual([0, 1]);
+		allowed.clear();
+		socket.destroy();
+		await expect(Array.fromAsync(events)).rejects.toMatchObject({ status: 401 });
+		expect(listeners.size).toBe(0);
+	});
+
 	it("keeps a token out of the response and the warning if authorize throws", async () => {
 		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 		const { say } = await fakeGateway({ authorize: ({ token }) => JSON.parse(token!) });

@@ -19,16 +19,16 @@ import { RingWriter } from "../dist/ring/ring-writer.js";
 const SECTION_BYTES = 8;
 
 /** Every byte of the payload and of the attachment is the number of the call. */
-function frameOf(call: number, size: number): Frame {
+function frameOf(kind: FrameKind, call: number, size: number): Frame {
 	const frame = frameIn(new Uint8Array(HEADER_BYTES + size).fill(call), [new Uint8Array(8).fill(call).buffer]);
-	writeHeader(frame.view, 0, { kind: FrameKind.call, call, sections: SECTION_BYTES }, size);
+	writeHeader(frame.view, 0, { kind, call, sections: SECTION_BYTES }, size);
 	return frame;
 }
 
 type Post = (post: () => void, transfers: boolean) => void;
 
 /** Sends calls 1, 2 and 3, of which the second is posted by `second`. Returns the distinct bytes that each one brings. */
-function sendThree(size: number, second: Post): { payload: number[]; attached: number[] }[] {
+function sendThree(kind: FrameKind, size: number, second: Post): { payload: number[]; attached: number[] }[] {
 	const { port1, port2 } = new MessageChannel();
 	const shared = allocateRing();
 	let post: Post | undefined;
@@ -40,7 +40,7 @@ function sendThree(size: number, second: Post): { payload: number[]; attached: n
 	const sender = new FrameSender(new RingWriter(openRing(shared)), { postMessage }, 0);
 	for (const call of [1, 2, 3]) {
 		post = call === 2 ? second : undefined;
-		sender.send(frameOf(call, size));
+		sender.send(frameOf(kind, call, size));
 	}
 	const reader = new RingReader(openRing(shared));
 	const receiver = new FrameReceiver(reader.memory, port2);
@@ -59,16 +59,20 @@ const whole = (call: number) => ({ payload: [call], attached: [call] });
 
 afterEach(() => vi.restoreAllMocks());
 
-describe.each([
-	["a small frame", 64, [2]],
-	["a large frame", 2 * LARGE_FRAME_BYTES, []],
-])("%s with an attachment (S5)", (_kind, size, payload) => {
+const KINDS = { call: FrameKind.call, result: FrameKind.ok, "value of a stream": FrameKind.items };
+
+describe.each(
+	Object.entries(KINDS).flatMap(([name, kind]) => [
+		{ name: `a small ${name}`, kind, size: 64, payload: [2] },
+		{ name: `a large ${name}`, kind, size: 2 * LARGE_FRAME_BYTES, payload: [] },
+	]),
+)("$name with an attachment (S5)", ({ kind, size, payload }) => {
 	it("is copied if Node refuses to transfer its memory", () => {
 		const refuse: Post = (post, transfers) => {
 			if (transfers) throw new DOMException("Cannot transfer object of unsupported type.", "DataCloneError");
 			post();
 		};
-		expect(sendThree(size, refuse)).toEqual([whole(1), whole(2), whole(3)]);
+		expect(sendThree(kind, size, refuse)).toEqual([whole(1), whole(2), whole(3)]);
 	});
 
 	it("arrives without its buffers if it cannot be posted at all, and a warning names the cause", () => {
@@ -76,11 +80,11 @@ describe.each([
 		const fail: Post = () => {
 			throw new RangeError("out of memory");
 		};
-		expect(sendThree(size, fail)).toEqual([whole(1), { payload, attached: [] }, whole(3)]);
+		expect(sendThree(kind, size, fail)).toEqual([whole(1), { payload, attached: [] }, whole(3)]);
 		expect(warn.mock.calls).toEqual([[expect.stringContaining("out of memory"), expect.anything()]]);
 	});
 
 	it("does not get the buffers of the next frame if its message is lost", () => {
-		expect(sendThree(size, () => undefined)).toEqual([whole(1), { payload, attached: [] }, whole(3)]);
+		expect(sendThree(kind, size, () => undefined)).toEqual([whole(1), { payload, attached: [] }, whole(3)]);
 	});
 });

@@ -1,7 +1,7 @@
 // Tests where the actors start that tasks spawn, and that those of one batch stay independent.
 import { createRuntime } from "skein";
 import { expect, it, onTestFinished } from "vitest";
-import { block, endAtOnce, spawnMany, startMixed, stopMany } from "../fixtures/spawners.js";
+import { block, endAtOnce, placeMany, spawnMany, startMixed, stopMany } from "../fixtures/spawners.js";
 
 async function start(threads: number) {
 	const runtime = await createRuntime({ pool: { threads } });
@@ -32,4 +32,13 @@ it("the actors of a task stay in its thread while the other one is busy, and spr
 	Atomics.notify(word, 0);
 	await blocked;
 	expect(await (await start(2)).spawnFn(spawnMany, 100)).toBeLessThan(100);
+});
+
+it("actors that a task spawns with an option of `place()` also go to a busy thread", async () => {
+	const runtime = await start(2);
+	const word = new Int32Array(new SharedArrayBuffer(4));
+	const blocked = runtime.spawnFn(block, word);
+	await expect.poll(() => Atomics.load(word, 0), { timeout: 60_000 }).toBe(1);
+	expect(await runtime.spawnFn(placeMany, 20, word)).toBe(10);
+	await blocked;
 });

@@ -13,14 +13,14 @@ import { fromItems, readCsv, readJsonl, readParquet } from "skein/data";
 import { afterAll, beforeAll, expect, it, type TestContext, vi } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import { spelled } from "../fixtures/dataset-steps.js";
-import { batchesOn, inZoneTwo, killingB, killingC, nodeOf, passedOn, sorted } from "../fixtures/datasets.js";
+import { batchesOn, inZoneTwo, joined, killingB, killingC, nodeOf, passedOn, sorted } from "../fixtures/datasets.js";
 
 vi.setConfig({ testTimeout: 240_000 });
 
 const directory = mkdtempSync(join(tmpdir(), "skein-data-"));
 /** Three times the memory of a store. */
 const ROWS = Array.from({ length: 1_200 }, (_, n) => ({ key: (n * 7) % 1_200, text: `${n}`.padEnd(10_000) }));
-const compressed = readJsonl<{ key: number }>(join(directory, "rows.gz"), { partitionSize: "1536Ki" });
+const compressed = readJsonl<(typeof ROWS)[0]>(join(directory, "rows.gz"), { partitionSize: "1536Ki" });
 const keysIn = async (name: string) =>
 	(await readJsonl<{ key: number }>(join(directory, name)).toArray()).map(({ key }) => key);
 let nodes: NodeProcess[];
@@ -153,6 +153,15 @@ it("takes a partition that exceeds the stores' memory through a placed stage, in
 		await passedOn(compressed, runtime.place().onNode("b")).writeJsonl(`${directory}/placed/`);
 		expect(await keysIn("placed")).toEqual(ROWS.map(({ key }) => key));
 		expect(await compressed.toArray()).toEqual(ROWS);
+	}));
+
+it("groups such a partition, with the rows of each key in order", () =>
+	runtime.run(async () => {
+		const groups = Map.groupBy(ROWS, ({ key }) => key % 600);
+		const textOf = (key: number) => groups.get(key)!.reduce((all, { text }) => all + text, "");
+		expect(await joined(compressed).toArray()).toEqual(
+			Array.from({ length: 600 }, (_, key) => ({ key, value: textOf(key) })),
+		);
 	}));
 
 it("sorts such a partition, and writes each row once although a node is lost", () =>

@@ -143,6 +143,17 @@ it("a string is written in its encoding, and unknown options are refused by name
 	expect(await textAt(address)).toBe("ho");
 });
 
+it("`skein cp -r` copies what it can, names each missing file, and fails", async () => {
+	const [from, to] = [join(place, "originals"), join(place, "backup")];
+	const blocked = Array.from({ length: 25 }, (_, at) => `blocked-${at}.txt`);
+	fs.mkdirSync(from);
+	for (const name of [...blocked, "fine.txt"]) fs.writeFileSync(join(from, name), name);
+	for (const name of blocked) fs.mkdirSync(join(to, "originals", name), { recursive: true });
+	const { code, stderr } = await runCommand(process.execPath, [CLI, "cp", "-r", from, to]);
+	expect([code, blocked.filter((name) => !stderr.includes(name))]).toEqual([2, []]);
+	expect(fs.readFileSync(join(to, "originals/fine.txt"), "utf8")).toBe("fine.txt");
+});
+
 describe("a node", () => {
 	it("takes no file outside of the directories that it offers for writing", async () => {
 		fs.writeFileSync(join(place, "fixed", "kept"), "kept");

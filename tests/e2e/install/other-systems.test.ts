@@ -58,3 +58,11 @@ it("the program is stopped when npm is killed", async () => {
 	});
 	expect(stdout).toBe("ready\nstopped\n");
 });
+
+it.each([
+	["build --executable app.js --out tool", "supports only Linux; build in a Linux container"],
+	["volumes docker", "volumes are mounts, which need Linux, and this is macOS"],
+])("`skein %s` is refused with the reason", async (args, reason) => {
+	const { code, stderr } = await runCommand(process.execPath, [CLI, ...args.split(" ")], options);
+	expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining(reason) });
+});

@@ -1,7 +1,14 @@
-// Tests who may see the old contents of an array from `currentTask().output`.
+// Tests who may see the old contents of an array from `currentTask().output`, and that a late write reaches nobody.
 import { createRuntime } from "skein";
 import { expect, it } from "vitest";
-import { collectGarbage, markOutput, markOutputFor } from "../fixtures/chain.js";
+import {
+	collectGarbage,
+	distinctOf,
+	markOutput,
+	markOutputFor,
+	overwriteRetained,
+	retainOutput,
+} from "../fixtures/chain.js";
 
 it("an output array that is not zeroed shows only what its own tenant has left", async () => {
 	await using runtime = await createRuntime({ pool: { threads: 1 } });
@@ -23,4 +30,17 @@ it("an output array that is not zeroed shows only what its own tenant has left",
 		expect([...seen]).toEqual([0, i + 1]);
 	}
 	expect(await as("c").spawnFn(markOutput, 5, true)).toBe(0);
+});
+
+it.each([
+	["returned", false],
+	["thrown", true],
+])("a write to the array of a task that has %s changes no result", async (_, fails) => {
+	await using runtime = await createRuntime({ pool: { threads: 1 } });
+	const distinct = (numbers: Float64Array): number[] => [...new Set(numbers)];
+	const first = runtime.spawnFn(retainOutput, 1, fails).keep();
+	const before = await first.value().then(distinct, String);
+	expect(before).toEqual(fails ? "RangeError: after the array was filled" : [1]);
+	expect(distinct(await runtime.spawnFn(overwriteRetained, 2).keep().value())).toEqual([2]);
+	expect(await runtime.spawnFn(distinctOf, first).catch(String)).toEqual(before);
 });

@@ -33,6 +33,7 @@ const isMain = [
 	import.meta.url.split("?")[0] === pathToFileURL(process.argv[1]).href,
 	realpathSync(process.argv[1]) === fileURLToPath(import.meta.url),
 	basename(process.argv[1]) === "worker.js",
+	import.meta.main,
 ];
 const recurse = (depth) => (depth === 0 ? 0 : 1 + recurse(depth - 1));
 const look = () => ({
@@ -72,7 +73,7 @@ describe("a function has the arguments, the environment and the flags of its pro
 		using project = userProject(FILES);
 		const { stdout, stderr } = await project.node(...command);
 		expect(stderr).toBe("");
-		expect(JSON.parse(stdout)).toEqual([SEEN, { ...SEEN, node, isMain: [false, false, false] }, [false, false]]);
+		expect(JSON.parse(stdout)).toEqual([SEEN, { ...SEEN, node, isMain: Array(4).fill(false) }, [false, false]]);
 	});
 });
 
@@ -93,7 +94,10 @@ it("`skein run` names a flag that neither it nor Node.js knows, and a flag witho
 	expect((await project.skein("run", "app.js", "--import")).stderr).toMatch(/--import needs a value/);
 });
 
-it("a task prints in colour on a terminal, but not into the logs that its caller reads", async () => {
+it.each([
+	["on a thread", "app.js"],
+	["on a node of `skein run`", `'${CLI}' run app.js --nodes 1`],
+])("a task %s prints in colour on a terminal, but not into the logs that its caller reads", async (_, args) => {
 	using project = userProject({
 		"app.js": `import { distributed, place, spawnFn } from "skein";
 export const print = distributed(() => {
@@ -105,7 +109,7 @@ for await (const entry of place().withLogs().spawnFn(print).logs) console.log(JS
 `,
 	});
 	const env = { TERM: "xterm-256color", CI: undefined, NO_COLOR: undefined, FORCE_COLOR: undefined };
-	const command = ["--quiet", "--return", "--command", `'${process.execPath}' app.js`, "/dev/null"];
+	const command = ["--quiet", "--return", "--command", `'${process.execPath}' ${args}`, "/dev/null"];
 	const { stdout } = await runCommand("script", command, { cwd: project.folder, env });
 	expect(stdout).toBe('\x1b[2K\x1b[33m7\x1b[39m\r\n"7\\n"\r\n');
 });
@@ -368,4 +372,18 @@ await program.parseAsync();
 		expect(stdout).toBe("true true\n");
 		expect(stderr).toMatch(/commands\.js:5:1: warning SKEIN_MACRO_LEFT_OUT: .*; pass the options to the function/);
 	});
+});
+
+it.each([
+	["a thread", []],
+	["a node of `skein run`", [CLI, "run", "--nodes", "1"]],
+])("`--no-warnings` holds on %s", async (_, command) => {
+	using project = userProject({
+		"app.js": `import { distributed, spawnFn } from "skein";
+export const warn = distributed(() => process.emitWarning("of a task"));
+await spawnFn(warn);
+`,
+	});
+	expect((await project.node(...command, "app.js")).stderr).toContain("of a task");
+	expect(await project.node("--no-warnings", ...command, "app.js")).toMatchObject({ code: 0, stderr: "" });
 });
