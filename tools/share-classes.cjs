@@ -12,9 +12,13 @@ const CLASSES = [
 /** @param {any} outside the global object of the realm in which Skein runs */
 module.exports = (outside) => {
 	const isInstance = Function.prototype[Symbol.hasInstance];
-	for (const name of CLASSES) {
-		const own = /** @type {any} */ (globalThis)[name];
-		const other = outside[name];
+	const inside = /** @type {any} */ (globalThis);
+	const temporal = Object.getOwnPropertyNames(inside.Temporal ?? {}).filter((name) => name !== "Now");
+	const pairs = [
+		...CLASSES.map((name) => [inside[name], outside[name]]),
+		...temporal.map((name) => [inside.Temporal[name], outside.Temporal?.[name]]),
+	];
+	for (const [own, other] of pairs) {
 		if (own === other || Object.hasOwn(own, Symbol.hasInstance)) continue;
 		Object.defineProperty(own, Symbol.hasInstance, {
 			/** @this {unknown} @param {unknown} value */

@@ -14,6 +14,7 @@ const project = userProject({
 		export const stock = distributed({ idempotent: true }, () => ({
 			counts: new Map([["lamp", 2n ** 60n]]), tags: new Set(["\\x9b2J"]), bytes: Buffer.of(1),
 		}));
+		export const after = distributed((day: Temporal.PlainDate) => ({ due: day.add({ days: 1 }) }));
 		export const fail = distributed((): never => { throw new Error("\\x1b[2Jgone\\rfine"); });`,
 	"ask.ts": `
 		import { durable } from "skein/durable";
@@ -61,6 +62,11 @@ describe("values in commands", () => {
 		const { stdout } = await call("stock", "--json");
 		expect(JSON.parse(stdout)).toEqual(STOCK);
 		expect(stdout).toContain("\\u009b2J");
+	});
+
+	it("reads a value of Temporal, and prints it with its contents", async () => {
+		const { stdout, stderr } = await call("after", "2024-02-28", "--entry", "jobs.ts");
+		expect(stdout, stderr).toBe("{ due: Temporal.PlainDate 2024-02-29 }\n");
 	});
 
 	it("escapes control characters in the error of a task", async () => {

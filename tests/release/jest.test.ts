@@ -10,12 +10,16 @@ exports.NotFound = class NotFound extends Error {};
 registerErrorClass("shop/NotFound", exports.NotFound);
 exports.find = distributed((kind) => {
 	if (kind === "date") return new Date(0);
+	if (kind === "instant") return new Temporal.Instant(0n);
 	throw kind === "class" ? new exports.NotFound("no pear") : new TypeError("no text");
 });
 `;
 const SHOP_TEST = `const { isSkeinError, spawnFn } = require("skein");
 const { find, NotFound } = require("./shop.js");
-test("a date is a Date", async () => expect(await spawnFn(find, "date")).toBeInstanceOf(Date));
+test("dates are of their classes", async () => {
+	expect(await spawnFn(find, "date")).toBeInstanceOf(Date);
+	expect(await spawnFn(find, "instant")).toBeInstanceOf(Temporal.Instant);
+});
 test("errors are of their classes", async () => {
 	await expect(spawnFn(find, "type")).rejects.toBeInstanceOf(Error);
 	await expect(spawnFn(find, "type")).rejects.toBeInstanceOf(TypeError);

@@ -29,6 +29,8 @@ it.each<[string, unknown]>([
 	["a function at /a/0", { a: [() => 1] }],
 	["an instance of Money at /price", { price: new (class Money {})() }],
 	["an instance of Blob at /0", [new Blob([])]],
+	["an instance of Instant at /0", [new Temporal.Instant(0n)]],
+	["an instance of Float16Array at /0", [new Float16Array(1)]],
 	["a cycle at /0", cycle],
 ])("refuses %s", (message, value) => {
 	expect(() => toWire(value)).toThrow(message);

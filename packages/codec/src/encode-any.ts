@@ -14,6 +14,7 @@ import { Refusal } from "./refusal.js";
 import { SentTexts, writeTexts } from "./sent-texts.js";
 import { isNewKey, writeShape } from "./shapes.js";
 import { ARRAY, BARE, EMPTY_OBJECT, FALSE, HOLE, NULL, SHORT_ARRAY, SHORT_ARRAY_MAX, TRUE, UNDEFINED } from "./tags.js";
+import { findTemporalClass } from "./temporal-classes.js";
 import { writeText } from "./text.js";
 import { viewEncoders, writeArrayBuffer, writeSharedBuffer } from "./typed-arrays.js";
 import { writeKind, writeKindTag, writeParts } from "./value-kinds.js";
@@ -97,10 +98,13 @@ function encodeInstance(encoding: Encoding, value: object, prototype: object): v
 	if (encoder !== undefined) encoder(encoding, value as never);
 	else if (encoding.isPlainOnly && (known !== undefined || value instanceof Error || types.isNativeError(value)))
 		encoding.refuse(value);
-	else if (known !== undefined && encoding.isLegacy && encoding.depth > 0) encodeAsUnregistered(encoding, value);
 	else if (known !== undefined) encodeSendable(encoding, value, known);
 	else if (value instanceof Error || types.isNativeError(value)) writeError(encoding, value);
-	else if (!writeKind(encoding, value)) encodeForeign(encoding, value, prototype);
+	else if (!writeKind(encoding, value)) {
+		const temporal = findTemporalClass(prototype);
+		if (temporal === undefined) encodeForeign(encoding, value, prototype);
+		else encodeSendable(encoding, value, temporal);
+	}
 }
 
 /** Inside a thrown value, an instance is written as 0.3.0 did. The extras of that value carry it whole. */
@@ -116,6 +120,10 @@ export const isBuiltInPrototype = (prototype: object): boolean =>
 
 /** See instances.ts for the parts. */
 function encodeSendable(encoding: Encoding, value: object, known: SendableClass): void {
+	if (encoding.isLegacy && encoding.depth > 0) {
+		encodeAsUnregistered(encoding, value);
+		return;
+	}
 	if (known.custom !== undefined) {
 		const data = known.custom.write(value);
 		try {

@@ -7,6 +7,7 @@ import { CLASS_KIND, isSkeinError, SkeinError } from "@skein/kernel";
 import { classTable, type SendableClass } from "./class-table.js";
 import type { Decoding } from "./decoding.js";
 import { membersOf, replaceMembers } from "./members.js";
+import { temporalClasses } from "./temporal-classes.js";
 
 /** The data is what the class's `write` returned. */
 export const CUSTOM_FORM = 1;
@@ -20,7 +21,10 @@ export function readInstance(
 	isShown: boolean,
 ): unknown {
 	const [data, form] = parts;
-	const known = classTable.byTag.get(tag) ?? (isShown || classTable.allowsStandIns ? standIn(tag, form) : undefined);
+	const known =
+		classTable.byTag.get(tag) ??
+		temporalClasses.get(tag) ??
+		(isShown || classTable.allowsStandIns ? standIn(tag, form) : undefined);
 	if (known === undefined) throw unknownClass(tag);
 	// Fields that were stored before the class had `read` are passed to it. In a graph they are not complete yet.
 	if (known.custom !== undefined && (form === CUSTOM_FORM || decoding.references === undefined)) {

@@ -47,7 +47,11 @@ const viewKinds: readonly ViewKind[] = [
 	viewKind(Float64Array),
 	viewKind(BigUint64Array),
 	viewKind(BigInt64Array),
+	viewKind(Float16Array),
 ];
+
+/** 0.3.0 rejects this kind and later ones. */
+const FIRST_NEW_KIND = 13;
 
 /** For larger buffers it is worth the extra step to get memory that is not zeroed first. */
 const SMALL_BYTES = 4096;
@@ -57,6 +61,12 @@ export const viewEncoders: readonly (readonly [object, (encoding: Encoding, valu
 	viewKinds.map(({ prototype }, kind) => [prototype, (encoding, value) => writeView(encoding, value, kind)]);
 
 function writeView(encoding: Encoding, view: ArrayBufferView, kind: number): void {
+	if (kind >= FIRST_NEW_KIND && encoding.isLegacy) {
+		// The extras of the thrown value carry it whole.
+		encoding.losses += 1;
+		encoding.refuse(view);
+		return;
+	}
 	const { buffer } = view;
 	if (!isDetached(buffer) && isAttached(encoding, buffer, view.byteLength)) {
 		encoding.noteBuffer(view.byteLength);

@@ -1,6 +1,5 @@
 /** Checks what users pass to datasets, which the type checker may not have seen. */
-import { inspect } from "node:util";
-import { isSkeinError, SkeinError, warnOnce } from "@skein/kernel";
+import { inspectValue, isSkeinError, SkeinError, warnOnce } from "@skein/kernel";
 import { requireFunction } from "@skein/registry";
 import { optionsOfPlacer, type Placer, unwrapClosure } from "@skein/runtime/seam";
 import type { UserFunction } from "./plan.js";
@@ -10,7 +9,7 @@ export const invalid = (method: string, problem: string): SkeinError =>
 	new SkeinError("SKEIN_DATA_INVALID", `${method}: ${problem}`);
 
 export const show = (value: unknown): string =>
-	inspect(value, { depth: 0, maxStringLength: 40, breakLength: Infinity });
+	inspectValue(value, { depth: 0, maxStringLength: 40, breakLength: Infinity });
 
 const BOOLEAN = [(value: unknown) => typeof value === "boolean", "true or false"] as const;
 const RULES = {

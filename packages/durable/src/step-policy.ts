@@ -3,9 +3,12 @@ import { registerErrorClass } from "@skein/codec";
 import {
 	backoff,
 	type Duration,
+	type ExactTime,
+	epochMillisecondsOf,
 	parseDuration,
 	realDate,
 	realRandom,
+	temporalNameOf,
 	unknownOptionCheck,
 	withJitter,
 } from "@skein/kernel";
@@ -73,9 +76,11 @@ export class RetryAfterError extends Error {
 	 * @param after a duration, or the time of the retry
 	 * @throws SKEIN_CONFIG_INVALID
 	 */
-	constructor(message: string, after: Duration | Date, options?: ErrorOptions) {
+	constructor(message: string, after: Duration | Date | ExactTime, options?: ErrorOptions) {
 		super(message, options);
-		const delayMs = after instanceof Date ? Math.max(0, after.getTime() - realDate()) : after;
+		const at =
+			temporalNameOf(after) === "Temporal.Duration" ? undefined : epochMillisecondsOf(after, "RetryAfterError");
+		const delayMs = at === undefined ? (after as Duration) : Math.max(0, at - realDate());
 		this.retryAfterMs = parseDuration(delayMs, "RetryAfterError");
 		Object.assign(this, { isRetryAfter: true });
 	}
@@ -96,7 +101,7 @@ export function checkStepOptions(options: StepOptions, caller: string): Partial<
 	warnOfOptions(options, caller);
 	if (retries !== undefined && (!Number.isInteger(retries) || retries < 0))
 		throw refusal("retries", "a whole number of 0 or more", retries, caller);
-	if (delays !== undefined && (typeof delays !== "object" || delays === null))
+	if (delays !== undefined && (typeof delays !== "object" || delays === null || temporalNameOf(delays) !== undefined))
 		throw refusal("backoff", 'an object such as { from: "1s", to: "5m" }', delays, caller);
 	if (delays !== undefined) warnOfBackoff(delays, `${caller}: backoff`);
 	const policy: { -readonly [K in keyof StepPolicy]?: number } = retries === undefined ? {} : { retries };

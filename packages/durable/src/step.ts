@@ -2,6 +2,8 @@
 import { randomUUID } from "node:crypto";
 import {
 	type Duration,
+	type ExactTime,
+	epochMillisecondsOf,
 	KeepAlive,
 	parseDuration,
 	realClock,
@@ -82,14 +84,15 @@ async function runPlainly(name: string, body: () => unknown, policy: StepPolicy)
  * thread. After a long wait it is replayed, so the code after `sleepUntil`, including `finally` blocks, runs only in that
  * later execution. Outside a workflow it is an ordinary timer.
  *
- * @param time a date, or milliseconds since 1970
- * @throws SKEIN_FUNCTION_OPTIONS
+ * @param time a `Date`, a `Temporal.Instant` or `ZonedDateTime`, or milliseconds since 1970
+ * @throws SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID
  * @example await sleepUntil(new Date("2027-01-01"));
  */
-export const sleepUntil = (time: Date | number): Promise<void> => OwnWork.inJournal(() => sleepTo(time), true);
+export const sleepUntil = (time: Date | ExactTime | number): Promise<void> =>
+	OwnWork.inJournal(() => sleepTo(time), true);
 
-async function sleepTo(time: Date | number): Promise<void> {
-	const until = Number(time);
+async function sleepTo(time: Date | ExactTime | number): Promise<void> {
+	const until = epochMillisecondsOf(time, "sleepUntil()") ?? Number(time);
 	if (!Number.isFinite(until) || until - realDate() > MAX_SLEEP_MS)
 		throw refusal("sleepUntil(): the time must be within a year, as a Date or in milliseconds since 1970", time);
 	if (until < MIN_TIME && time !== 0)

@@ -1,6 +1,13 @@
 /** Stores what follows from an attempt whose function has not returned: the run waits, goes to another node, is retried, or fails. */
-import { inspect } from "node:util";
-import { errorMessage, isSkeinError, type NodeView, type Random, realDate, warnOnce } from "@skein/kernel";
+import {
+	errorMessage,
+	inspectValue,
+	isSkeinError,
+	type NodeView,
+	type Random,
+	realDate,
+	warnOnce,
+} from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import { isLeaving, isOnlyCordoned, isStopError } from "./is-stop-error.js";
@@ -148,7 +155,7 @@ const isUnknownSection = (error: unknown): boolean =>
 /** An error with `write` and `read` is only its class name and its data in the main thread of a node. */
 const describeThrown = (thrown: unknown): string =>
 	typeof thrown === "object" && !(thrown instanceof Error)
-		? inspect(thrown, { breakLength: Number.POSITIVE_INFINITY })
+		? inspectValue(thrown, { breakLength: Number.POSITIVE_INFINITY })
 		: hasErrors(thrown) && thrown.message === ""
 			? thrown.errors.map(errorMessage).join("; ")
 			: errorMessage(thrown);

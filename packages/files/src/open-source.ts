@@ -1,5 +1,7 @@
 /** Finds the source for an address. */
 import {
+	type ExactTime,
+	epochMillisecondsOf,
 	type FileSource,
 	type FileSourceKind,
 	type FileState,
@@ -18,10 +20,10 @@ import { StoreSource, type StoreSourceOptions } from "./store/store-source.js";
 
 export interface StoreOptions {
 	/**
-	 * Reads a versioned store as it was at this time: `"2026-12-01"` (midnight UTC), `"2026-12-01T08:30+01:00"`, or a
-	 * `Date`.
+	 * Reads a versioned store as it was at this time: `"2026-12-01"` (midnight UTC), `"2026-12-01T08:30+01:00"`, a
+	 * `Date`, or a `Temporal.Instant` or `ZonedDateTime`.
 	 */
-	readonly at?: string | Date;
+	readonly at?: string | Date | ExactTime;
 	/** Whether to request the restore of an archived object. That costs money and takes hours. Default: false. */
 	readonly restore?: boolean;
 }
@@ -36,11 +38,11 @@ export const sourceOptions = ({ at, restore }: StoreOptions, maxBytes = 0): Stor
 	at: at === undefined ? undefined : timestampOf(at),
 });
 
-function timestampOf(at: string | Date): number {
+function timestampOf(at: string | Date | ExactTime): number {
 	const day = /^\d{4}-\d\d-\d\d(?=$|[T ]\d\d:\d\d)/.exec(String(at))?.[0];
 	// `Date` would roll February 30 over into March.
 	const isDay = day !== undefined && new Date(day).getUTCDate() === Number(day.slice(8));
-	const timestamp = at instanceof Date || isDay ? new Date(at).getTime() : Number.NaN;
+	const timestamp = epochMillisecondsOf(at, "at") ?? (isDay ? Date.parse(String(at)) : Number.NaN);
 	if (!Number.isNaN(timestamp)) return timestamp;
 	throw new SkeinError(
 		"SKEIN_CONFIG_INVALID",

@@ -8,8 +8,7 @@
  */
 import { createHmac, randomBytes } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import { inspect } from "node:util";
-import { isSkeinError, SkeinError } from "@skein/kernel";
+import { inspectValue, isSkeinError, SkeinError } from "@skein/kernel";
 import type { GatewayRequest, GatewaySettings } from "@skein/runtime/config";
 import { inTrace } from "@skein/runtime/seam";
 import { createIdentify, type Identify, isLoopback } from "./authorize.js";
@@ -183,7 +182,7 @@ export class Sessions {
 
 	#accountOf(identity: unknown, name: string): Account {
 		if (this.#identify === undefined || identity === true) return { name, isUser: false };
-		return { name: `client ${this.#digest(inspect(identity, WHOLE)).slice(0, 12)}`, isUser: true };
+		return { name: `client ${this.#digest(inspectValue(identity, WHOLE)).slice(0, 12)}`, isUser: true };
 	}
 
 	#digest(secret: string): string {

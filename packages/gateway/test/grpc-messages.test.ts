@@ -29,8 +29,15 @@ it.each([
 	["Array<string> | null", { x_is_empty: true }, []],
 	["Set<number>", { x: [1, 2] }, new Set([1, 2])],
 	["Array<1 | 2>", { x: [2, 1] }, [2, 1]],
+	["Float16Array", { x: [1.5] }, Float16Array.of(1.5)],
 	["Float32Array | undefined", { x_is_empty: true }, new Float32Array()],
 ])("%s reads %j as %j", (type, fields, value) => expect(received(type, fields)).toStrictEqual(value));
+
+it("a value of Temporal is a string field", () => {
+	expect(received("Temporal.PlainDate", { x: "2024-05-01" })).toBeInstanceOf(Temporal.PlainDate);
+	const [dated] = functionServices([fakeFunction(["x"], "[Temporal.PlainDate]")]);
+	expect(protoText(dated!)).toContain("string x = 1;");
+});
 
 it("rejects a field together with its marker", () => {
 	expect(() => received("Array<string> | null", { x: ["a"], x_is_empty: true })).toThrow("set either x or x_is_empty");

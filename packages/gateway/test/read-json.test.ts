@@ -203,3 +203,52 @@ describe("an argument on a command line that does not fit as JSON", () => {
 		expect(() => typed(type, text)).toThrow("which a number cannot represent exactly");
 	});
 });
+
+describe("Temporal and Float16Array", () => {
+	const STRINGS = [
+		["Instant", "2024-05-01T10:00:00.000000001Z"],
+		["ZonedDateTime", "2024-05-01T10:00:00+02:00[Europe/Berlin][u-ca=hebrew]"],
+		["PlainDateTime", "2024-05-01T10:00:00[u-ca=japanese]"],
+		["PlainDate", "-000001-05-01"],
+		["PlainTime", "10:00:00.5"],
+		["PlainYearMonth", "2024-05"],
+		["PlainMonthDay", "05-01"],
+		["Duration", "-P1DT2H"],
+	] as const;
+
+	it.each(STRINGS)("a Temporal.%s is read from its string, and from none that it would cut", (name, text) => {
+		const value = read(`Temporal.${name}`, `"${text}"`);
+		expect(value).toBeInstanceOf(Temporal[name]);
+		expect(writeJson(new Set([value]), false)).toBe(`["${text}"]`);
+		expect(compileReader(parseTypeText(`Temporal.${name}`)!)(value, new ReadState(9))).toBe(value);
+		for (const [, other] of STRINGS.filter((one) => one[0] !== name))
+			expect(read(`Temporal.${name}`, `"${other}"`)).toContain(`expected Temporal.${name} as a string such as "`);
+	});
+
+	it.each([
+		["PlainYearMonth", "2024-02-10[u-ca=hebrew]"],
+		["PlainMonthDay", "1970-02-09[u-ca=hebrew]"],
+		["PlainDate", "2024-02-10[u-ca=hebrew]"],
+	])("a Temporal.%s of another calendar is read", (name, text) => {
+		expect(writeJson(read(`Temporal.${name}`, `"${text}"`), false)).toBe(`"${text}"`);
+	});
+
+	it.each(['"2024-02-30"', '{"year":2024,"month":2,"day":30}'])("%s is not a date", (json) => {
+		expect(read("Temporal.PlainDate", json)).toContain("expected Temporal.PlainDate as a string");
+	});
+
+	it("one that toJSON returns is written as its string", () => {
+		const value = { toJSON: () => Temporal.PlainDate.from("2024-05-01") };
+		expect([writeJson(value, false), writeExact(value).value.json]).toEqual(['"2024-05-01"', '"2024-05-01"']);
+	});
+
+	it("a Float16Array is read from numbers, and sent out of band as the Float32Array that clients know", () => {
+		const halves = Float16Array.of(1.5, -2);
+		expect(read("Float16Array", "[1.5,-2]")).toStrictEqual(halves);
+		const memory = { id: "a", isKept: false, bytes: new Uint8Array(halves.buffer), file: undefined };
+		expect(writeExact(halves, () => memory).value).toEqual({
+			json: '{"@buffer":0,"type":"Float32Array"}',
+			buffers: [Buffer.from(Float32Array.of(1.5, -2).buffer)],
+		});
+	});
+});

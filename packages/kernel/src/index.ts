@@ -280,6 +280,16 @@ export { receiveRequests, startSqliteThread } from "./sqlite-exit.js";
 export { guardLog, warnOfLostLog } from "./sqlite-log.js";
 export { syncDirectory } from "./sync-directory.js";
 export { findSystemCalls, lazySystemCalls, MADV_COLLAPSE, MADV_HUGEPAGE } from "./system-calls.js";
+export {
+	type ExactTime,
+	epochMillisecondsOf,
+	inspectValue,
+	isTemporalName,
+	type TemporalName,
+	temporalClass,
+	temporalNameOf,
+	temporalNames,
+} from "./temporal.js";
 export { createInspectorGate, endThreads, threadExits, waitForZero } from "./thread-exits.js";
 export { TimerHeap } from "./timer-heap.js";
 export { afterMicrotasks, atTurnEnd, nextTurn } from "./turns.js";

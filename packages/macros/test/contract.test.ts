@@ -257,6 +257,12 @@ describe("a changed function serves the callers of the old one", () => {
 			['[ValueKind<"skein.blob">?]', "null"],
 			SAME,
 		],
+		[
+			"a date, which 0.3.0 could not send",
+			['[Unsendable<"PlainDate">?]', "null"],
+			["[Temporal.PlainDate?]", "null"],
+			SAME,
+		],
 		["anything for unknown", ["[unknown]", "unknown"], ["[number]", "string"], SAME],
 		[
 			"a text for a template",

@@ -9,3 +9,8 @@ it("searches a parsed module once, and an edited one again", () => {
 	expect(findVaryingConstants(program)).toBe(findVaryingConstants(program));
 	expect([...findVaryingConstants(parse("const after = Date.now();")).keys()]).toEqual(["after"]);
 });
+
+it("Temporal.Now is a clock, and a fixed date is not", () => {
+	const code = 'const today = Temporal.Now.plainDateISO("UTC"), fixed = Temporal.PlainDate.from("2024-05-01");';
+	expect([...findVaryingConstants(parse(code))]).toMatchObject([["today", { source: "the clock", isData: true }]]);
+});

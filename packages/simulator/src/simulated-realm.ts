@@ -191,6 +191,8 @@ export function simulateRealm(find: FindMachine): () => void {
 		get: (target, key) => (key === "now" ? now : Reflect.get(target, key)),
 	});
 	patch(globalThis, "Date", SimulatedDate);
+	if (globalThis.Temporal !== undefined)
+		for (const [key, read] of Object.entries(simulatedNow)) swap(Temporal.Now, key, read);
 	// Now modules that have imported these functions by their names have the simulated ones, too.
 	syncBuiltinESMExports();
 	return () => {
@@ -199,6 +201,19 @@ export function simulateRealm(find: FindMachine): () => void {
 		isSimulated = false;
 	};
 }
+
+const instant = (machine: Machine): Temporal.Instant => Temporal.Instant.fromEpochMilliseconds(machine.date());
+const zoned = (machine: Machine, zone: Temporal.TimeZoneLike = Temporal.Now.timeZoneId()): Temporal.ZonedDateTime =>
+	instant(machine).toZonedDateTimeISO(zone);
+
+/** The functions of `Temporal.Now` that read the clock. */
+const simulatedNow: Readonly<Record<string, (machine: Machine, zone?: Temporal.TimeZoneLike) => unknown>> = {
+	instant,
+	zonedDateTimeISO: zoned,
+	plainDateTimeISO: (machine, zone) => zoned(machine, zone).toPlainDateTime(),
+	plainDateISO: (machine, zone) => zoned(machine, zone).toPlainDate(),
+	plainTimeISO: (machine, zone) => zoned(machine, zone).toPlainTime(),
+};
 
 type ResultCallback<T> = (error: null, value: T) => void;
 

@@ -45,6 +45,7 @@ export {
 	type DistributedOptions,
 	type Duration,
 	type ErrorCode,
+	type ExactTime,
 	errorCodes,
 	isSkeinError,
 	type Labels,

@@ -19,6 +19,7 @@ class Price {}
 skein.sendable?.(Price);
 export const reject = distributed((kind) => {
 	if (kind === "instance") throw Object.assign(new Error("x"), { code: 1, due: new Price() });
+	if (kind === "newer") throw Object.assign(new Error("x"), { at: new Temporal.Instant(0n), halves: new Float16Array(1) });
 	const response = kind === "array" ? [402] : { status: 402, 0: { constructor: 1 } };
 	throw Object.assign(response, { 1: response });
 });`;
@@ -30,7 +31,7 @@ sendable(Money);
 const cycle = {};
 cycle.self = cycle;
 const hidden = Object.defineProperty(new Error("x"), "issues", { value: [1] });
-for (const value of [cycle, { constructor: 1 }, new Money(), hidden]) {
+for (const value of [cycle, { constructor: 1 }, new Money(), new Temporal.Instant(0n), new Float16Array(1), hidden]) {
 	console.log(await spawnFn(show, value).then(JSON.stringify, (error) => error.code + " " + error.message.replace(/ \\(at byte.*/, "")));
 }`;
 
@@ -38,7 +39,7 @@ const OLD_CALLER = `import { spawnFn } from "skein";
 import { fail, reject } from "./jobs.js";
 const error = await spawnFn(fail).catch((thrown) => thrown);
 console.log(error instanceof RangeError, error.message, JSON.stringify(error));
-for (const kind of ["instance", "object", "array"]) console.log(await spawnFn(reject, kind).catch(JSON.stringify));`;
+for (const kind of ["instance", "newer", "object", "array"]) console.log(await spawnFn(reject, kind).catch(JSON.stringify));`;
 
 /** Runs the caller's program against a node of the other project, and returns what it printed. */
 async function call(caller: UserProject, { folder }: UserProject): Promise<string> {
@@ -69,12 +70,15 @@ it("0.3.0 names what it cannot read, and gets errors as it always did", { timeou
 		`${refusal} a value of the kind cycle (needs Skein 0.4.0), which no module has registered here`,
 		`${refusal} the key constructor`,
 		`${refusal} a value of the kind class:Money, which no module has registered here`,
+		`${refusal} a value of the kind class:skein.Temporal.Instant, which no module has registered here`,
+		`${refusal} an unknown kind of view`,
 		'["Error",["stack","message"]]',
 		"",
 	]);
 	expect((await call(earlier, current)).split("\n")).toEqual([
 		'true too far {"self":"[cycle]","body":"[the key \\"constructor\\" cannot be sent]"}',
 		'{"code":1,"due":"[instance of Price]"}',
+		'{"at":"[instance of Instant]","halves":"[instance of Float16Array]"}',
 		'{"0":"[the key \\"constructor\\" cannot be sent]","1":"[cycle]","status":402}',
 		'[402,"[cycle]"]',
 		"",

@@ -1,6 +1,6 @@
 /** What an actor does with its reminders: `currentActor().remind(…)` and `reminders()`. */
 import { randomUUID } from "node:crypto";
-import { type Duration, parseDuration, realDate, SkeinError } from "@skein/kernel";
+import { type Duration, parseDuration, realDate, SkeinError, temporalNameOf } from "@skein/kernel";
 import { findFunction, requireActor } from "@skein/registry";
 import { callHere, findCurrentTask } from "@skein/runtime/seam";
 import { type ActorCell, ActorTurn } from "../actor-cell.js";
@@ -83,7 +83,8 @@ async function store(cell: ActorCell, method: string, timing: Timing, args: unkn
 }
 
 function timingOf(when: Duration | ReminderSchedule, now: number): Timing {
-	if (typeof when !== "object" || when === null) return { due: now + parseDuration(when, "remind") };
+	if (typeof when !== "object" || when === null || temporalNameOf(when) !== undefined)
+		return { due: now + parseDuration(when as Duration, "remind") };
 	const { every, cron, timeZone, ...others } = when as Readonly<Record<string, unknown>>;
 	const isPlain = Object.keys(others).length === 0;
 	if (isPlain && every !== undefined && cron === undefined && timeZone === undefined) {

@@ -1,5 +1,6 @@
 /** Everything that generated code may call. Generated code imports nothing, so that it works in modules of any format. */
 import { types } from "node:util";
+import { temporalNameOf } from "@skein/kernel";
 import { isMarked, MIN_ATTACHMENT_BYTES } from "../attached.js";
 import type { ByteWriter } from "../byte-writer.js";
 import { encodeValue } from "../encode-value.js";
@@ -26,7 +27,8 @@ const tests: Readonly<Record<string, (value: unknown) => boolean>> = {
 function isBuiltIn(value: unknown, name: string): boolean {
 	const test = tests[name];
 	if (test !== undefined) return test(value);
-	return ArrayBuffer.isView(value) && (value as { [Symbol.toStringTag]?: string })[Symbol.toStringTag] === name;
+	if (!ArrayBuffer.isView(value)) return temporalNameOf(value) === name;
+	return (value as { [Symbol.toStringTag]?: string })[Symbol.toStringTag] === name;
 }
 
 /** Sets a member of a decoded record, whatever its name is, and keeps V8 from reserving memory below a high index. */

@@ -1,7 +1,6 @@
 /** What CSV and Parquet share: finding columns by name, building rows, and checking the rows that are written. */
-import { inspect } from "node:util";
 import { compileFunction } from "node:vm";
-import { BoundedMap, SkeinError } from "@skein/kernel";
+import { BoundedMap, inspectValue, SkeinError } from "@skein/kernel";
 import { excerpt } from "./bad-rows.js";
 import { invalid, isOrdinaryObject } from "./options.js";
 
@@ -29,7 +28,7 @@ export function findColumns(wanted: readonly string[], names: readonly string[],
 export const unwritable = (problem: string, row: unknown): SkeinError =>
 	new SkeinError(
 		"SKEIN_DATA_ROW",
-		`${problem}${problem.endsWith("?") ? "" : "."} The row is: ${excerpt(inspect(row, { breakLength: Infinity }))}`,
+		`${problem}${problem.endsWith("?") ? "" : "."} The row is: ${excerpt(inspectValue(row, { breakLength: Infinity }))}`,
 	);
 
 /** @throws SKEIN_DATA_ROW if UTF-8 would replace a character. For Latin-1, V8 does not even look at the text. */

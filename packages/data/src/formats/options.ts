@@ -1,6 +1,5 @@
 /** The options of readers and writers, and their checks. */
-import { inspect } from "node:util";
-import { nearestName, SkeinError } from "@skein/kernel";
+import { inspectValue, nearestName, SkeinError } from "@skein/kernel";
 import { toAddress } from "./addresses.js";
 import type { Sink, Source } from "./format.js";
 
@@ -79,7 +78,7 @@ export function createSource(format: Source["format"], from: string | readonly s
 	const [caller, rules] = READERS[format];
 	const addresses = [from].flat();
 	if (!addresses.every((address) => typeof address === "string" && address !== ""))
-		throw invalid(`${caller} takes a path, an address, a glob or an array of them, not ${inspect(from)}`);
+		throw invalid(`${caller} takes a path, an address, a glob or an array of them, not ${inspectValue(from)}`);
 	return { format, addresses: addresses.map(toAddress), options: checked(caller, options, rules, ["partitionSize"]) };
 }
 
@@ -96,7 +95,8 @@ type Rules<Options = Record<string, unknown>> = Readonly<Record<keyof Options, R
 
 /** @param others options that the dataset has taken already, for the hint */
 function checked(caller: string, options: object, rules: Rules, others: readonly string[]): object {
-	if (!isOrdinaryObject(options)) throw invalid(`${caller}: the options must be an object, not ${inspect(options)}`);
+	if (!isOrdinaryObject(options))
+		throw invalid(`${caller}: the options must be an object, not ${inspectValue(options)}`);
 	const given = Object.entries(options).filter(([, value]) => value !== undefined);
 	for (const [name, value] of given) {
 		if (!Object.hasOwn(rules, name)) {
@@ -106,7 +106,7 @@ function checked(caller: string, options: object, rules: Rules, others: readonly
 			throw invalid(`${caller}: unknown option "${name}"; ${hint}`);
 		}
 		const [expected, accepts] = rules[name]!;
-		if (!accepts(value)) throw invalid(`${caller}: ${name} must be ${expected}, not ${inspect(value)}`);
+		if (!accepts(value)) throw invalid(`${caller}: ${name} must be ${expected}, not ${inspectValue(value)}`);
 	}
 	return structuredClone(Object.fromEntries(given));
 }

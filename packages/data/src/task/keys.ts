@@ -1,6 +1,5 @@
 /** The order and equality of the keys of `groupBy` and `sortBy`. Neither depends on a node's locale. */
-import { inspect } from "node:util";
-import { SkeinError } from "@skein/kernel";
+import { inspectValue, SkeinError, temporalNameOf } from "@skein/kernel";
 import { isDate } from "../built-in-types.js";
 
 /** A key for `groupBy` or `sortBy`. Dates are compared by their time, and arrays item by item. */
@@ -77,8 +76,12 @@ function rankOf(key: unknown): number {
 	if (key === undefined) return RANK.undefined;
 	if (Array.isArray(key)) return RANK.array;
 	if (isDate(key)) return Number.isNaN(key.getTime()) ? RANK.invalid : RANK.date;
+	const advice =
+		temporalNameOf(key) === undefined
+			? "return a string, number, bigint, boolean or date, or an array of these for several fields"
+			: "return its toString(), or the epochNanoseconds of an exact time";
 	throw new SkeinError(
 		"SKEIN_DATA_INVALID",
-		`${inspect(key, { depth: 0, breakLength: Infinity })} cannot be a key of groupBy or sortBy; return a string, number, bigint, boolean or date, or an array of these for several fields`,
+		`${inspectValue(key, { depth: 0, breakLength: Infinity })} cannot be a key of groupBy or sortBy; ${advice}`,
 	);
 }

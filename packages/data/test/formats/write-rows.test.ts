@@ -15,6 +15,14 @@ it("escapes formulas in CSV, but never numbers or bytes", async () => {
 	expect(await textOf(write("csv", rows.slice(0, 1), { escapeFormulas: false }))).toBe("=a\n=1+1\n");
 });
 
+it("writes a value of Temporal as its string", async () => {
+	const a = "2024-05-01T10:00:00.000000001+02:00[Europe/Berlin]";
+	const rows = [{ a: Temporal.ZonedDateTime.from(a) }];
+	for (const format of ["csv", "jsonl", "parquet"] as const)
+		expect((await read(format, await write(format, rows))).rows).toEqual([{ a }]);
+	await expect(write("csv", [rows[0]!.a])).rejects.toThrow(`Temporal.ZonedDateTime ${a}`);
+});
+
 it("writes decimal commas in numbers, and nowhere else", async () => {
 	const rows = [{ a: -1.125, b: "1.5", c: [0.5] }];
 	expect(await textOf(write("csv", rows, { separator: ";", decimal: "," }))).toBe('a;b;c\n"-1,125";1.5;[0.5]\n');

@@ -3,6 +3,7 @@
  * arrays, become `google.protobuf.Value`, which holds any JSON.
  */
 import { crc32 } from "node:zlib";
+import { isTemporalName } from "@skein/kernel";
 import type { MemberModel, TypeModel } from "@skein/macros/types";
 import { allows } from "../json/compile-reader.js";
 import type { bufferTypes } from "../json/write-json.js";
@@ -57,6 +58,7 @@ const BUILT_IN: Readonly<Record<string, FieldType>> = {
 	Buffer: one("bytes"),
 	ArrayBuffer: one("bytes"),
 	DataView: one("bytes"),
+	Float16Array: list("float", "Float32Array"),
 	Float32Array: list("float", "Float32Array"),
 	Float64Array: list("double", "Float64Array"),
 	Int8Array: list("sfixed32", "Int32Array"),
@@ -113,7 +115,7 @@ function fieldTypeOf(type: TypeModel, name: string): FieldType {
 		case "literal":
 			return one(BY_LITERAL[typeof type.value as keyof typeof BY_LITERAL]);
 		case "built-in":
-			return BUILT_IN[type.name] ?? ANY;
+			return isTemporalName(type.name) ? one("string") : (BUILT_IN[type.name] ?? ANY);
 		case "array":
 		case "set": {
 			const item = fieldTypeOf(type.item, name);

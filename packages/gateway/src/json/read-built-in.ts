@@ -1,5 +1,6 @@
 /** Reads built-in types that JSON cannot represent, from a string or an array. */
-import type { BuiltInName } from "@skein/macros/types";
+import { isTemporalName, type TemporalName, temporalClass, temporalNameOf } from "@skein/kernel";
+import { type BuiltInName, temporalExamples } from "@skein/macros/types";
 import { LongInteger, readBigint, withNumber } from "./parse-json.js";
 import type { ReadState } from "./read-state.js";
 import { findBuffer, isBuiltIn } from "./write-json.js";
@@ -18,11 +19,12 @@ export const isObject = (json: unknown, state: ReadState): json is Readonly<Reco
 	!(state.buffers.length > 0 && "@buffer" in json);
 
 export function readBuiltIn(name: BuiltInName, json: unknown, state: ReadState): unknown {
-	const { expected, read } = builtInForms[name];
+	const { expected, read } = isTemporalName(name) ? temporal(name) : builtInForms[name];
 	if (!isBuiltIn(json)) return read(findBuffer(json, state.buffers) ?? json, state) ?? state.reject(expected, json);
 	// Browsers have no `Buffer`.
 	if (name === "Buffer" && json instanceof Uint8Array) return read(json, state);
-	return (json as object).constructor.name === name && !(json instanceof Date && Number.isNaN(+json))
+	return (temporalNameOf(json) ?? (json as object).constructor.name) === name &&
+		!(json instanceof Date && Number.isNaN(+json))
 		? json
 		: state.reject(name, json);
 }
@@ -101,7 +103,31 @@ const unsupported = (name: string): BuiltInForm => ({
 	read: () => undefined,
 });
 
-const builtInForms: Readonly<Record<BuiltInName, BuiltInForm>> = {
+/** `from` ignores the parts of a string that its class lacks. In a union, it would read a date and a time as a date. */
+const TEMPORAL_STRINGS: Readonly<Partial<Record<TemporalName, RegExp>>> = {
+	"Temporal.Instant": /^[^[]+$/,
+	"Temporal.PlainDateTime": /^[-+\d]+[Tt ][\d:.,]+(?:\[u-ca=[\w-]+\])?$/,
+	"Temporal.PlainDate": /^[-+\d]+(?:\[u-ca=[\w-]+\])?$/,
+	"Temporal.PlainTime": /^[Tt]?[\d:.,]+$/,
+	// Other calendars than that of ISO 8601 write a whole date.
+	"Temporal.PlainYearMonth": /^[-+]?\d+-\d\d$|^[-+\d]+\[u-ca=[\w-]+\]$/,
+	"Temporal.PlainMonthDay": /^(?:--)?\d\d-\d\d$|^[-+\d]+\[u-ca=[\w-]+\]$/,
+};
+
+const temporal = (name: TemporalName): BuiltInForm => ({
+	expected: `${name} as a string such as "${temporalExamples[name]}"`,
+	read: (json) => {
+		if (typeof json !== "string" || TEMPORAL_STRINGS[name]?.test(json) === false) return undefined;
+		try {
+			return temporalClass(name).from(json);
+		} catch (error) {
+			if (error instanceof RangeError) return undefined;
+			throw error;
+		}
+	},
+});
+
+const builtInForms: Readonly<Record<Exclude<BuiltInName, TemporalName>, BuiltInForm>> = {
 	Date: {
 		expected: 'Date as a string with a time zone, such as "2024-05-01T10:00:00Z"',
 		read: (json) => (typeof json === "string" ? readDate(json) : undefined),
@@ -122,6 +148,7 @@ const builtInForms: Readonly<Record<BuiltInName, BuiltInForm>> = {
 	Int16Array: numbers("Int16Array", Int16Array, true),
 	Uint32Array: numbers("Uint32Array", Uint32Array, true),
 	Int32Array: numbers("Int32Array", Int32Array, true),
+	Float16Array: numbers("Float16Array", Float16Array, false),
 	Float32Array: numbers("Float32Array", Float32Array, false),
 	Float64Array: numbers("Float64Array", Float64Array, false),
 	BigUint64Array: bigints("BigUint64Array", BigUint64Array),

@@ -3,7 +3,7 @@
  * and typed arrays may be sent out of band, in both directions.
  */
 import { hasCycle } from "@skein/codec";
-import { SkeinError, warnOnce } from "@skein/kernel";
+import { SkeinError, temporalNameOf, warnOnce } from "@skein/kernel";
 import type { TypeModel } from "@skein/macros/types";
 
 /** Whether `JSON.stringify` alone writes all values of the type correctly. */
@@ -87,6 +87,7 @@ export function inJson(this: Readonly<Record<string, unknown>>, key: string, wri
 	if (ArrayBuffer.isView(value)) return Array.from(value as unknown as ArrayLike<unknown>);
 	if (value instanceof Map || value instanceof Set) return [...value];
 	if (value instanceof Error) return { name: value.name, message: value.message };
+	if (temporalNameOf(value) !== undefined) return String(value);
 	warnOfBlob(value);
 	return written instanceof Date || written instanceof URL ? written.toJSON() : written;
 }
@@ -126,6 +127,7 @@ export const bufferTypes = {
 	Int16Array,
 	Uint32Array,
 	Int32Array,
+	Float16Array,
 	Float32Array,
 	Float64Array,
 	BigUint64Array,
@@ -146,8 +148,9 @@ export function findBuffer(json: unknown, buffers: readonly Uint8Array[]): Buffe
 	return new View(new Uint8Array(bytes).buffer);
 }
 
-/** Appends the value's bytes to `buffers`, and returns its placeholder. */
-export function takeBuffer(value: BufferView, buffers: Buffer[]): object {
+/** Appends the value's bytes to `buffers`, and returns its placeholder. Clients know no Float16Array. */
+export function takeBuffer(view: BufferView, buffers: Buffer[]): object {
+	const value = view instanceof Float16Array ? new Float32Array(view) : view;
 	buffers.push(Buffer.from(value.buffer, value.byteOffset, value.byteLength));
 	return { "@buffer": buffers.length - 1, type: typeNameOf(value) };
 }

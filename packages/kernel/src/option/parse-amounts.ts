@@ -1,6 +1,7 @@
 /** These functions read times, sizes and other amounts as people write them. */
 import { realDate } from "../real-world.js";
 import { SkeinError } from "../skein-error.js";
+import { temporalNameOf } from "../temporal.js";
 import { warnOnce } from "../warn-once.js";
 import type { Duration } from "./distributed-options.js";
 
@@ -53,6 +54,8 @@ function readDuration(value: unknown, where: string): number | undefined {
 }
 
 function advice(value: unknown): string {
+	if (temporalNameOf(value) === "Temporal.Duration")
+		return 'a Temporal.Duration is not accepted; pass its total("milliseconds")';
 	const meanings = bothMeanings(value);
 	if (meanings !== undefined) return `it could be ${meanings}; write the one that you mean`;
 	const digits = typeof value === "string" ? /^\s*(\d+)\s*$/.exec(value)?.[1] : undefined;

@@ -138,12 +138,12 @@ class Comparison {
 }
 
 /**
- * Releases before 0.3.0 could not send files and what a plain `function*` gives. Nobody can rely on values that never
- * travelled.
+ * Earlier releases could not send files, values of Temporal, and what a plain `function*` gives. Nobody can rely on values
+ * that never travelled.
  */
 const becameSendable = (a: TypeModel, b: TypeModel): boolean =>
-	(a.kind === "unsendable" && (b.kind === "value-kind" || b.kind === "stream")) ||
-	(b.kind === "unsendable" && (a.kind === "value-kind" || a.kind === "stream"));
+	[a, b].some(({ kind }) => kind === "unsendable") &&
+	[a, b].some(({ kind }) => kind === "value-kind" || kind === "stream" || kind === "built-in");
 
 /** Every `ReadableStream` is an async iterable, but not every async iterable is a `ReadableStream`. */
 function compareStreams(from: Scoped, to: Scoped, path: string, step: Step): Misfit | undefined {

@@ -17,7 +17,8 @@ export interface VaryingConstant {
 export const SPAWNED = "a spawned call";
 
 const RANDOM = /^(?:random(?:UUID|Bytes|Int)|getRandomValues|mkdtemp(?:Sync)?|nanoid|uuid(?:v[47])?|ulid)$/;
-const DATA_GLOBAL = /^(?:Array|BigInt|Boolean|Buffer|Date|JSON|Map|Math|Number|Object|Set|String|Uint8Array)$/;
+const TEMPORAL_NOW = /^(?:instant|(?:plain|zoned)\w+ISO)$/;
+const DATA_GLOBAL = /^(?:Array|BigInt|Boolean|Buffer|Date|JSON|Map|Math|Number|Object|Set|String|Temporal|Uint8Array)$/;
 const DATA_FUNCTION = /^(?:readFile(?:Sync)?|text|json|join|tmpdir|parse(?:Int|Float))$/;
 
 /** The search for closures and the check for unshared state both ask for the constants of a module. */
@@ -69,6 +70,7 @@ function sourceOf({ callee, arguments: [first] }: CallExpression): string | unde
 	if (/^spawn(?:Fn|Blocking|Map)$/.test(name) || (root === "actorOf" && name !== root)) return SPAWNED;
 	if (first?.type === "Literal" && name === "query" && /^\s*insert\b/i.test(String(first.value))) return "an INSERT";
 	if (RANDOM.test(name) || (root === "Math" && name === "random")) return "random numbers";
+	if (root === "Temporal" && TEMPORAL_NOW.test(name)) return "the clock";
 	if (first === undefined) return root === "Date" && /^(?:Date|now)$/.test(name) ? "the clock" : undefined;
 	if (first.type === "Literal")
 		return name.startsWith("readFile") && (first.value === 0 || first.value === "/dev/stdin") ? "stdin" : undefined;

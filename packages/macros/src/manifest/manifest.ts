@@ -1,9 +1,9 @@
 /** The contents of `skein.manifest.json`: the distributed functions of a build, for tools that cannot read TypeScript. */
 import { hash } from "node:crypto";
 import { relative } from "node:path";
-import { withSlashes } from "@skein/kernel";
+import { isTemporalName, withSlashes } from "@skein/kernel";
 import type { ProjectFunction } from "../project/describe-project.js";
-import type { BuiltInName, TypeModel } from "../types/type-model.js";
+import { type BuiltInName, type TypeModel, temporalExamples } from "../types/type-model.js";
 import { typeText } from "../types/type-text.js";
 
 export interface ManifestFunction {
@@ -87,7 +87,7 @@ export function jsonSchema(type: TypeModel, { at = "#", isExact = false, named }
 	return new SchemaWriter(isExact, named).write(type, at);
 }
 
-const NUMBERS = /^(?:Uint8Clamped|Int8|U?[Ii]nt16|U?[Ii]nt32|Float32|Float64)Array$/;
+const NUMBERS = /^(?:Uint8Clamped|Int8|U?[Ii]nt16|U?[Ii]nt32|Float16|Float32|Float64)Array$/;
 const BIGINT = { type: "string", pattern: "^-?\\d+$", description: "bigint" };
 
 class SchemaWriter {
@@ -193,6 +193,7 @@ const isJsonLiteral = (type: TypeModel): boolean =>
 function builtIn(name: BuiltInName): JsonSchema {
 	if (name === "Date") return { type: "string", format: "date-time", description: name };
 	if (name === "URL") return { type: "string", format: "uri", description: name };
+	if (isTemporalName(name)) return { type: "string", examples: [temporalExamples[name]], description: name };
 	if (NUMBERS.test(name)) return { type: "array", items: { type: "number" }, description: name };
 	if (/^Big.*Array$/.test(name)) return { type: "array", items: BIGINT, description: name };
 	if (/^(?:Uint8Array|Buffer|ArrayBuffer|DataView)$/.test(name))

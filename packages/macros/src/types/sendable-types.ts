@@ -1,5 +1,5 @@
 /** Finds the classes for which a project calls `sendable`, so that contracts can name them. */
-import { CLASS_KIND } from "@skein/kernel";
+import { CLASS_KIND, isTemporalName } from "@skein/kernel";
 import { ts } from "ts-morph";
 import type { TypeModel } from "./type-model.js";
 
@@ -17,13 +17,15 @@ export const maySend = (file: ts.SourceFile): boolean => !file.isDeclarationFile
 
 /**
  * The models of the sendable classes whose instances a type stands for: the class itself, or else those that extend or
- * implement it.
+ * implement it. The classes of Temporal are sendable without a call.
  */
 export function sendableModels(program: ts.Program, type: ts.Type): TypeModel[] {
 	const checker = program.getTypeChecker();
 	const all = cache.get(program) ?? findAll(program);
 	cache.set(program, all);
 	const own = all.findLast((one) => one.type.symbol === type.symbol);
+	const name = type.symbol && checker.getFullyQualifiedName(type.symbol);
+	if (own === undefined && isTemporalName(name)) return [{ kind: "built-in", name }];
 	const found = own === undefined ? all.filter((one) => checker.isTypeAssignableTo(one.type, type)) : [own];
 	return found.map(({ model }) => model);
 }

@@ -33,7 +33,7 @@ export interface TsMorphOptions {
 /** Used for a project that does not set these options. */
 const DEFAULTS: ts.CompilerOptions = {
 	module: ts.ModuleKind.NodeNext,
-	target: ts.ScriptTarget.ES2024,
+	target: ts.ScriptTarget.ESNext,
 	strict: true,
 	types: ["*"],
 };

@@ -4,6 +4,7 @@
  * M1  A type that refers to itself is a `recursive` node. Inside it, `self` refers back to it, and its `up` counts the
  *     recursive nodes in between. So the model is always a finite tree, whatever the names of types are.
  */
+import { type TemporalName, temporalNames } from "@skein/kernel";
 
 /** Types that are sent as they are. These are the names of the global classes. */
 export const builtInNames = [
@@ -21,12 +22,26 @@ export const builtInNames = [
 	"Int16Array",
 	"Uint32Array",
 	"Int32Array",
+	"Float16Array",
 	"Float32Array",
 	"Float64Array",
 	"BigUint64Array",
 	"BigInt64Array",
+	...temporalNames,
 ] as const;
 export type BuiltInName = (typeof builtInNames)[number];
+
+/** The JSON of each class of Temporal, for schemas and error messages. */
+export const temporalExamples: Readonly<Record<TemporalName, string>> = {
+	"Temporal.Instant": "2024-05-01T10:00:00Z",
+	"Temporal.ZonedDateTime": "2024-05-01T10:00:00+02:00[Europe/Berlin]",
+	"Temporal.PlainDateTime": "2024-05-01T10:00:00",
+	"Temporal.PlainDate": "2024-05-01",
+	"Temporal.PlainTime": "10:00:00",
+	"Temporal.PlainYearMonth": "2024-05",
+	"Temporal.PlainMonthDay": "05-01",
+	"Temporal.Duration": "PT1H30M",
+};
 
 export interface MemberModel {
 	readonly name: string;

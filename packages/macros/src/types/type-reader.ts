@@ -19,6 +19,7 @@ const MAX_OPTIONS = 200;
 const WHOLE = ts.TypeFormatFlags.UseAliasDefinedOutsideCurrentScope | ts.TypeFormatFlags.NoTruncation;
 
 const BUILT_IN: ReadonlySet<string> = new Set(builtInNames);
+const ERROR = /^(?:Eval|Range|Reference|Syntax|Type|URI|Aggregate|Suppressed)?Error$/;
 const STREAMS: ReadonlySet<string> = new Set([
 	"AsyncGenerator",
 	"AsyncIterable",
@@ -264,8 +265,7 @@ export class TypeReader {
 	#isError(type: ts.Type): boolean {
 		const { symbol } = type;
 		if (symbol === undefined) return false;
-		if (/^(?:Eval|Range|Reference|Syntax|Type|URI|Aggregate)?Error$/.test(symbol.name) && this.#isGlobal(symbol))
-			return true;
+		if (ERROR.test(symbol.name) && this.#isGlobal(symbol)) return true;
 		if (!(symbol.flags & ts.SymbolFlags.Class)) return false;
 		return (
 			(this.#checker.getDeclaredTypeOfSymbol(symbol) as ts.InterfaceType)

@@ -214,8 +214,7 @@ export class TypeTextReader {
 	}
 
 	#reference({ typeName, typeArguments }: Extract<TSType, { type: "TSTypeReference" }>): TypeModel {
-		if (typeName.type !== "Identifier") throw new NotAType();
-		const { name } = typeName;
+		const name = this.#code.slice(typeName.start, typeName.end);
 		const given = typeArguments?.params ?? [];
 		const type = (at: number): TypeModel => {
 			const one = given[at];

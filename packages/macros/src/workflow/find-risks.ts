@@ -22,6 +22,7 @@ export interface RiskSource {
 }
 
 const TIME: ReadonlySet<string> = new Set(["Date.now", "performance.now", "process.hrtime", "process.uptime"]);
+const TEMPORAL_TIME = /^Temporal\.Now\.(?:instant|\w+ISO)$/;
 const RANDOMNESS: ReadonlySet<string> = new Set(["Math.random", "crypto.randomUUID", "crypto.getRandomValues"]);
 const OF_CRYPTO = /^random/;
 const CRYPTO: ReadonlySet<string> = new Set(["node:crypto", "crypto"]);
@@ -43,7 +44,7 @@ export function findRisks({ file, program, durableApiOf, usesDurableApi }: RiskS
 		const name = nameOf(callee);
 		const [first = ""] = name.split(".");
 		if (name === "" || findBinding(first, [program, ...path]) !== undefined) return undefined;
-		if (TIME.has(name)) return `${name}() returns a different time`;
+		if (TIME.has(name) || TEMPORAL_TIME.test(name)) return `${name}() returns a different time`;
 		const isRandom = RANDOMNESS.has(name) || OF_CRYPTO.test(crypto.members.get(name) ?? "");
 		if (isRandom || (crypto.namespaces.has(first) && OF_CRYPTO.test(name.slice(first.length + 1))))
 			return `${name}() returns a different value`;

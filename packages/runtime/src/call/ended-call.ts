@@ -1,8 +1,7 @@
 /** The record of a finished call, with its arguments if `showArguments` is set. */
-import { inspect } from "node:util";
 import { decodeForDisplay } from "@skein/codec";
 import { genericCodec } from "@skein/codec/typed";
-import { copyBytes, type Frame, findPayload, frameTyped } from "@skein/kernel";
+import { copyBytes, type Frame, findPayload, frameTyped, inspectValue } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { OutgoingCall } from "./outgoing-call.js";
 
@@ -97,7 +96,7 @@ export function writeArguments({ entry, bytes, isTyped }: RetainedBytes): string
 	try {
 		const args = decodeForDisplay(() => (isTyped ? entry.codec : genericCodec).decodeArguments(range, isTyped));
 		return args
-			.map((one) => inspect(one, { depth: 4, maxArrayLength: 50, maxStringLength: 1_000 }))
+			.map((one) => inspectValue(one, { depth: 4, maxArrayLength: 50, maxStringLength: 1_000 }))
 			.join(",\n")
 			.slice(0, MAX_TEXT_LENGTH);
 	} catch (error) {

@@ -1,6 +1,5 @@
 /** Lists and explains a dispatcher's pending and recently finished calls. */
-import { inspect } from "node:util";
-import { type Explanation, MAX_EXPLANATION } from "@skein/kernel";
+import { type Explanation, inspectValue, MAX_EXPLANATION } from "@skein/kernel";
 import { unlistedFunctions } from "../service/provided-services.js";
 import type { CallLog } from "./call-log.js";
 import type { FinalStatus } from "./ended-call.js";
@@ -136,7 +135,7 @@ interface Sought {
 function progressOf({ reported }: OutgoingCall): Pick<TaskView, "progress"> {
 	if (reported === undefined) return {};
 	if (typeof reported === "number") return { progress: reported };
-	return { progress: (typeof reported === "string" ? reported : inspect(reported, INLINE)).slice(0, 200) };
+	return { progress: (typeof reported === "string" ? reported : inspectValue(reported, INLINE)).slice(0, 200) };
 }
 
 const INLINE = { breakLength: Number.POSITIVE_INFINITY, depth: 2, maxArrayLength: 10, maxStringLength: 200 };

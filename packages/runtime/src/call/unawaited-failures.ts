@@ -3,8 +3,7 @@
  *
  * A program may await a handle long after its call has failed, for example in a loop over many handles.
  */
-import { inspect } from "node:util";
-import { realClock, type Timer } from "@skein/kernel";
+import { inspectValue, realClock, type Timer } from "@skein/kernel";
 
 export interface FailedCall {
 	readonly awaited: boolean;
@@ -46,4 +45,4 @@ function report(): void {
 
 /** The first line of a stack. */
 const textOf = (value: unknown): string =>
-	value instanceof Error ? `${value.name}: ${value.message}` : `Error: ${inspect(value)}`;
+	value instanceof Error ? `${value.name}: ${value.message}` : `Error: ${inspectValue(value)}`;

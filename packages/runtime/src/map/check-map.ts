@@ -1,6 +1,5 @@
 /** Checks the arguments of `spawnMap`, which the type checker may not have seen. */
-import { inspect } from "node:util";
-import { SkeinError } from "@skein/kernel";
+import { inspectValue, SkeinError } from "@skein/kernel";
 import type { AnyFunction } from "@skein/registry";
 import type { MapOptions } from "./map-types.js";
 
@@ -58,4 +57,4 @@ export function checkMapOptions(options: unknown = {}): MapOptions {
 	return { ...options };
 }
 
-const show = (value: unknown): string => inspect(value, { depth: 0, maxStringLength: 40, breakLength: Infinity });
+const show = (value: unknown): string => inspectValue(value, { depth: 0, maxStringLength: 40, breakLength: Infinity });

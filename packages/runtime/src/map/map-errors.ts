@@ -1,6 +1,5 @@
 /** What a map throws for a failed item, and what it prints if nobody reads it. */
-import { inspect } from "node:util";
-import { SkeinError } from "@skein/kernel";
+import { inspectValue, SkeinError } from "@skein/kernel";
 
 /** A failure of the runtime may be the error of items of many maps. */
 const named = new WeakSet<Error>();
@@ -14,7 +13,7 @@ export function nameNoItem(error: unknown): void {
 export function nameItem(error: unknown, index: number, id: string): Error {
 	const where = `item ${index} of spawnMap(${id})`;
 	if (!(error instanceof Error) || !Object.isExtensible(error)) {
-		const message = `${where} threw ${inspect(error, { depth: 1, breakLength: Infinity })}`;
+		const message = `${where} threw ${inspectValue(error, { depth: 1, breakLength: Infinity })}`;
 		return Object.assign(new SkeinError("SKEIN_MAP_ITEM", message, { cause: error }), { itemIndex: index });
 	}
 	if (named.has(error)) return error;

@@ -2,9 +2,10 @@
  * All output of commands goes through here. Names, errors and log lines come from programs and from other machines, so
  * control characters in them are escaped. File contents and the output of programs do not pass through this module.
  */
-import { inspect } from "node:util";
+
 import { hasCycle } from "@skein/codec";
 import { inJson } from "@skein/gateway/json";
+import { inspectValue } from "@skein/kernel";
 import { UsageError } from "./parse-flags.js";
 
 /** Prints a message to stdout. It may have several lines. */
@@ -69,7 +70,7 @@ export function printValue(value: unknown): void {
 
 /** Only very long lists are truncated, and the text then says how many items are left out. */
 export const formatValue = (value: unknown, options: { colors?: boolean; breakLength?: number } = {}): string =>
-	inspect(value, { depth: null, maxStringLength: null, maxArrayLength: 10_000, ...options });
+	inspectValue(value, { depth: null, maxStringLength: null, maxArrayLength: 10_000, ...options });
 
 /** Control characters, and those that break a line or reverse its direction. */
 const UNSAFE = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;

@@ -1,7 +1,6 @@
 /** The backend of the dashboard's pages "durable" and "mesh". Each package is loaded when its page is opened. */
-import { inspect } from "node:util";
 import type { StoredRuns } from "@skein/gateway";
-import { SkeinError } from "@skein/kernel";
+import { inspectValue, SkeinError } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { callHere } from "@skein/runtime/seam";
 import { parseValue } from "./parse-value.js";
@@ -25,7 +24,7 @@ export async function describeJournal(runtime: Runtime, id: string, showsValues:
 	const { durableCalls, journalLines, linkStep } = await import("@skein/durable/service");
 	const journal = journalLines(await callHere(runtime.place()).spawnFn(durableCalls.journal, id, true));
 	const write = (value: unknown): string =>
-		(value instanceof Error ? `${value.name}: ${value.message}` : inspect(value, { depth: 4 })).slice(
+		(value instanceof Error ? `${value.name}: ${value.message}` : inspectValue(value, { depth: 4 })).slice(
 			0,
 			MAX_TEXT_LENGTH,
 		);

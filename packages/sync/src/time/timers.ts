@@ -1,6 +1,8 @@
 /** These functions wait for time to pass: once, again and again, or as a limit for other work. */
 import {
 	type Duration,
+	type ExactTime,
+	epochMillisecondsOf,
 	listenForAbort,
 	parseDuration,
 	realDate,
@@ -29,9 +31,9 @@ export const sleep = (duration: Duration, waiting?: Waiting): Promise<void> =>
 
 /**
  * Resolves at `instant`, or at once if that time has passed. A number is on the clock of `now()`, not that of
- * `Date.now()`. A `Date` is converted at the call, so later changes of the system clock do not count.
+ * `Date.now()`. A `Date` or an `ExactTime` is converted at the call, so later changes of the system clock do not count.
  */
-export function sleepUntil(instant: number | Date, { signal }: Waiting = {}): Promise<void> {
+export function sleepUntil(instant: number | Date | ExactTime, { signal }: Waiting = {}): Promise<void> {
 	return waitUntil(readInstant(instant, "sleepUntil"), { signal });
 }
 
@@ -67,8 +69,8 @@ export const timeout = <T>(duration: Duration, work: Work<T>, waiting?: Waiting)
 	return runUntil({ start, instant: start + parseDuration(duration, "timeout") }, work, waiting);
 };
 
-/** Like `timeout`, but the time limit is a `Date`, or an instant on the clock of `now()`. */
-export function timeoutAt<T>(instant: number | Date, work: Work<T>, { signal }: Waiting = {}): Promise<T> {
+/** Like `timeout`, but the time limit is a `Date`, an `ExactTime`, or an instant on the clock of `now()`. */
+export function timeoutAt<T>(instant: number | Date | ExactTime, work: Work<T>, { signal }: Waiting = {}): Promise<T> {
 	return runUntil({ start: now(), instant: readInstant(instant, "timeoutAt") }, work, { signal });
 }
 
@@ -165,7 +167,7 @@ export class Interval implements AsyncIterable<number> {
 	}
 
 	/** The next tick comes at `instant`, and the following ones at intervals of one period. */
-	resetAt(instant: number | Date): void {
+	resetAt(instant: number | Date | ExactTime): void {
 		this.#next = readInstant(instant, "resetAt");
 		this.#arm();
 	}
@@ -210,8 +212,10 @@ export function interval(period: Duration, options: { readonly missed?: MissedTi
 /** The Unix times of the years 2001 to 2286. Larger numbers are a way to say "never". */
 const UNIX_MS = { min: 1e12, max: 1e13 };
 
-function readInstant(instant: number | Date, method: string): number {
-	if (instant instanceof Date) return now() + instant.getTime() - realDate();
+function readInstant(time: number | Date | ExactTime, method: string): number {
+	const date = epochMillisecondsOf(time, method);
+	if (date !== undefined) return now() + date - realDate();
+	const instant = time as number;
 	const left = instant - now();
 	if (left > UNIX_MS.min && left < UNIX_MS.max)
 		warnOnce(
