@@ -423,7 +423,7 @@ it("a failed function warns of a step that stays in flight, but only if it has a
 	let hasWait = false;
 	return check(
 		() => {
-			const awaited = hasWait ? new Promise((resolve) => void sleep("10s").then(resolve)) : pause(60_000);
+			const awaited = hasWait ? new Promise((resolve) => void sleep("1h").then(resolve)) : pause(60_000);
 			return Promise.all([step("ship", () => awaited, { timeout: "2m" }), step("mail", failAfter(100))]);
 		},
 		async () => {

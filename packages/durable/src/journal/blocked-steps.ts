@@ -1,6 +1,6 @@
 /**
- * Finds the steps that await a promise of the function's journal. A failed function waits for its steps in flight, but its waits and
- * the retries of its steps do not continue (J8 of `RunJournal`), so such a step would never end.
+ * Finds the steps that await a promise of the function's journal. A failed function waits for its steps in flight (J8 of `RunJournal`).
+ * But a wait may last for months, and no other step begins or is retried, so such a step might never end.
  */
 import { StepAttempt } from "../step-attempt.js";
 import { createAttached } from "./attached.js";

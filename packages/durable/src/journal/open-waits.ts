@@ -214,7 +214,7 @@ export class OpenWaits {
 				// The function first asks for all that follows from its last outcome.
 				await turn();
 				this.#hasChanged = false;
-				if (this.#execution.journal.isLive && (await this.#storeEarliest())) this.#hasChanged = true;
+				if (this.#execution.journal.takesEvents && (await this.#storeEarliest())) this.#hasChanged = true;
 			}
 			this.#setAlarm();
 			// Work that runs concurrently with a wait has awaited the loser of a race again.
@@ -228,7 +228,7 @@ export class OpenWaits {
 	/** Returns false if there is nothing to store now. */
 	async #storeEarliest(): Promise<boolean> {
 		const { journal } = this.#execution;
-		if (this.isCancelling) {
+		if (this.isCancelling && journal.isLive) {
 			// The function must learn what had happened before, or it could not undo that.
 			await this.#peek(this.#runs.unknown(true), false);
 			if (!journal.isLive) return false;
@@ -244,7 +244,7 @@ export class OpenWaits {
 			hasRivals ? this.#runs.unknown(comparesAll) : [],
 			noticed !== "signal" && this.signals.isListening,
 		);
-		if (!journal.isLive) return false;
+		if (!journal.takesEvents) return false;
 		const kind = this.#earliest();
 		// An outcome that is being stored may decide the race of the wait.
 		if (kind === "signal") return journal.writer.writeAhead(() => this.#takeSignal()).then(() => true);
@@ -276,7 +276,7 @@ export class OpenWaits {
 	}
 
 	#takeSignal(): Promise<void> | undefined {
-		if (!this.#execution.journal.isLive || this.#earliest() !== "signal") return undefined;
+		if (!this.#execution.journal.takesEvents || this.#earliest() !== "signal") return undefined;
 		for (const timer of this.#postponed.splice(0)) this.addTimer(timer);
 		const entry = this.signals.take();
 		const timeout = this.#timers.findLastIndex(({ group, name }) => group === "signal" && name === entry.name);
@@ -308,7 +308,7 @@ export class OpenWaits {
 	#setAlarm(): void {
 		const { journal, task } = this.#execution;
 		const due = this.#timers[0]?.due ?? Infinity;
-		if (!journal.isLive || due >= (this.#alarm?.due ?? Infinity)) return;
+		if (!journal.takesEvents || due >= (this.#alarm?.due ?? Infinity)) return;
 		// The result of a run that has ended earlier is being read, and its arrival leads here again.
 		if (this.#earliest() === "run") return;
 		this.#alarm?.timer.cancel();

@@ -10,7 +10,8 @@
  * J5  it is an error if the function ends well without having asked for an outcome that is stored, or asks for another one instead.
  * J6  when a later attempt has begun, this one stores nothing and gets nothing.
  * J7  when the function fails, what had the stored errors after which it has asked for nothing new is tried again.
- * J8  steps that run when the function fails end before it is tried again. Those that wait are abandoned.
+ * J8  steps that run when the function fails end before it is tried again. Those that are known to wait are abandoned. Any other
+ *     may await one of the function's open waits, so those still get their outcomes meanwhile.
  */
 import { AsyncResource } from "node:async_hooks";
 import { nextTurn } from "@skein/kernel";
@@ -86,6 +87,11 @@ export class RunJournal {
 	/** Whether something new may begin now. */
 	get isLive(): boolean {
 		return this.#phase === "live" && !this.isOver && !this.writer.isClosed;
+	}
+
+	/** Whether the open waits get their outcomes now (J8). */
+	get takesEvents(): boolean {
+		return this.#phase === "live" && !this.writer.isClosed && (!this.isOver || (this.hasFailed && this.isWorking));
 	}
 
 	get hasOpenRequests(): boolean {

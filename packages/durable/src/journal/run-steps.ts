@@ -193,7 +193,8 @@ export class RunSteps {
 		const context = new AsyncResource("step");
 		// A retry of the outer step may have asked for it meanwhile.
 		const retry = (): void => this.#attempt({ ...step, outer: this.#steps.get(step.name)?.outer }, failures, round);
-		const fire = (): undefined => void context.runInAsyncScope(retry);
+		// The timers of a failed function still fire.
+		const fire = (): undefined => void (this.#execution.journal.isOver || context.runInAsyncScope(retry));
 		this.#execution.waits.addTimer({ group: "step", name: step.name, due: due!, fire });
 	}
 

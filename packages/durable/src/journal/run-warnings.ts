@@ -159,20 +159,20 @@ export function warnOfOverdueTask(task: RunningTask, minutes: number, evicted: R
 
 type Steps = ReadonlySet<{ readonly name: string }>;
 
-/** Nothing distinguishes such a step from a slow one, so it is not aborted. @param stopped the ids of the waits that have stopped */
-export function warnOfBlockedSteps(task: RunningTask, steps: Steps, stopped: readonly string[]): void {
-	if (steps.size === 0 || stopped.length === 0) return;
+/** Nothing distinguishes such a step from a slow one, so it is not aborted. @param open the ids of the function's open requests */
+export function warnOfBlockedSteps(task: RunningTask, steps: Steps, open: readonly string[]): void {
+	if (steps.size === 0 || open.length === 0) return;
 	warnOfFunction(
 		"blocked",
 		task,
-		`the function of the run ${task.fence!.run} of ${task.function} has failed, but the run still waits for ${listSteps(steps)}. These waits of the function have stopped: ${listSome(stopped)}. A step that awaits one of them ends only at its timeout; in that case end the run with skein durable cancel --force, and await such promises before the step`,
+		`the function of the run ${task.fence!.run} of ${task.function} has failed, but the run still waits for ${listSteps(steps)}. The function has left these open: ${listSome(open)}. A step that awaits a wait ends with that wait, and one that awaits another step only at its timeout; in that case end the run with skein durable cancel --force, and await such promises before the step`,
 	);
 }
 
 /** Each run is reported, because it may stay open for ever. That of a lost attempt may continue elsewhere. */
-export function warnOfOverdueSteps(task: RunningTask, steps: Steps, stopped: readonly string[], minutes: number): void {
+export function warnOfOverdueSteps(task: RunningTask, steps: Steps, open: readonly string[], minutes: number): void {
 	if (steps.size === 0 || task.aborted) return;
-	const waits = stopped.length === 0 ? "" : ` These waits of the function have stopped: ${listSome(stopped)}.`;
+	const waits = open.length === 0 ? "" : ` The function has left these open: ${listSome(open)}.`;
 	warn(
 		`the function of the run ${task.fence!.run} of ${task.function} ended ${minutes} minutes ago, but the run still waits for ${listSteps(steps)}.${waits} A step that awaits a promise which only the function would settle ends only at its timeout; in that case end the run with skein durable cancel --force, and give the step the option timeout`,
 	);
