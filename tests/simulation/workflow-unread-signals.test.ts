@@ -9,21 +9,17 @@ type Code = () => Promise<unknown>;
 
 let body: (isContinued: boolean) => Promise<unknown>;
 const call = async (isContinued: boolean): Promise<unknown> => body(isContinued);
-// A warning comes only once for each function.
-const first = distributed({ idempotent: true }, (isContinued: boolean) => call(isContinued));
-const second = distributed({ idempotent: true }, (isContinued: boolean) => call(isContinued));
-const third = distributed({ idempotent: true }, (isContinued: boolean) => call(isContinued));
-const fourth = distributed({ idempotent: true }, (isContinued: boolean) => call(isContinued));
-const fifth = distributed({ idempotent: true }, (isContinued: boolean) => call(isContinued));
-const sixth = distributed({ idempotent: true }, (isContinued: boolean) => call(isContinued));
-const seventh = distributed({ idempotent: true }, (isContinued: boolean) => call(isContinued));
-const healthy = distributed({ idempotent: true }, (isContinued: boolean) => call(isContinued));
+let functions = 0;
+/** A warning comes only once for each function. */
+const createWorkflow = () =>
+	distributed({ id: `unread-signals/${++functions}`, module: import.meta.url, idempotent: true }, (isContinued: boolean) => call(isContinued));
 
 /** Sends the signal 1 after 3 s, and 2 after 10 s. Returns the result of the run, and its warnings. */
-async function play(workflow: typeof first, code: typeof body, cache: "warm" | "cold" = "warm"): Promise<unknown[]> {
+async function play(code: typeof body, cache: "warm" | "cold" = "warm"): Promise<unknown[]> {
 	const warnings: string[] = [];
 	let result: unknown;
 	body = code;
+	const workflow = createWorkflow();
 	await explore(
 		async () => {
 			// The simulator has replaced it, and restores it.
@@ -55,11 +51,35 @@ function raceInStep(): Promise<unknown> {
 	return step("race", () => Promise.race([wait, pause(100)]));
 }
 
-it.each<[string, typeof first, Code]>([
-	["a race built with new Promise", first, () => limit(waitFor("go"), 100).then(workAndWait)],
+/** Hooks that start at its `waitFor` have seen neither its promise nor the race. */
+async function lateHelper(): Promise<unknown> {
+	await pause(10);
+	return await waitFor("go");
+}
+const read = async (wait: Promise<unknown>): Promise<unknown> => await wait;
+
+/** The promise loses a race in a step, which still works when the first signal comes. */
+const loseInStep = (begin: Code): Promise<unknown> =>
+	step("ask", async () => {
+		await Promise.race([begin(), pause(100)]);
+		await pause(5_000);
+	}).then(() => waitFor("go"));
+
+function withWait<T>(use: (wait: Promise<unknown>) => T): T {
+	return use(waitFor("go"));
+}
+
+it.each<[string, Code]>([
+	["a helper in a step that awaits something else first", () => loseInStep(lateHelper)],
+	["such a helper that waits after the race is decided", () => loseInStep(() => pause(500).then(helper))],
+	["such a helper that goes on working", () => loseInStep(() => lateHelper().then((value) => pause(10, value)))],
+	["two such helpers in Promise.all", () => loseInStep(() => Promise.all([lateHelper(), pause(1)]))],
+	["such a helper with new Promise", () => loseInStep(() => pause(10).then(() => limit(waitFor("go"), 500)))],
+	["a step's helper with a wait of its function", () => withWait((wait) => loseInStep(() => read(wait)))],
+	["a step's new Promise with a wait of its function", () => withWait((wait) => loseInStep(() => limit(wait, 50)))],
+	["a race built with new Promise", () => limit(waitFor("go"), 100).then(workAndWait)],
 	[
 		"such a race inside a step",
-		second,
 		() =>
 			step("ask", async () => {
 				await new Promise((resolve) => [waitFor("go").then(resolve), pause(100).then(resolve)]);
@@ -68,31 +88,42 @@ it.each<[string, typeof first, Code]>([
 	],
 	[
 		"the race of a helper inside a step",
-		third,
 		() => step("ask", () => Promise.race([helper(), pause(100)]).then(() => pause(5_000))).then(() => waitFor("go")),
 	],
-	["the race of a finished step", fourth, () => raceInStep().then(workAndWait)],
+	["the race of a finished step", () => raceInStep().then(workAndWait)],
 	[
 		"the race of a step in flight",
-		fifth,
 		() => {
 			const wait = waitFor("go");
 			return step("race", () => Promise.race([wait, pause(100)]).then(() => pause(5_000))).then(() => waitFor("go"));
 		},
 	],
-])("U5 a signal that goes to the loser of %s causes a warning", async (_, workflow, code) => {
-	expect(await play(workflow, code)).toEqual(LOST);
+])("U5 a signal that goes to the loser of %s causes a warning", async (_, code) => {
+	expect(await play(code)).toEqual(LOST);
 });
 
 it("U5 that warning also comes if a replay has skipped the step", async () => {
 	const code = () => raceInStep().then(() => sleep("6s").then(() => waitFor("go")));
-	expect(await play(sixth, code, "cold")).toEqual(LOST);
+	expect(await play(code, "cold")).toEqual(LOST);
 });
 
 it("U5 it also comes at continueAsNew", async () => {
 	const start = () => limit(waitFor("go"), 100).then(() => work().then(() => continueAsNew(true)));
-	expect(await play(seventh, (isContinued) => (isContinued ? waitFor("go") : start()))).toEqual(LOST);
+	expect(await play((isContinued) => (isContinued ? waitFor("go") : start()))).toEqual(LOST);
 });
+
+async function thenWork(result: Promise<unknown>): Promise<unknown> {
+	const value = await result;
+	await pause(2_000);
+	return value;
+}
+
+async function raceAndAwait(delay: number): Promise<unknown> {
+	const asked = lateHelper();
+	await Promise.race([asked, pause(100)]);
+	await pause(delay);
+	return thenWork(asked);
+}
 
 it.each<[string, Code]>([
 	[
@@ -113,6 +144,37 @@ it.each<[string, Code]>([
 			return step("race", () => Promise.race([wait, pause(60_000)]));
 		},
 	],
+	["is in a late helper that a step awaits", () => step("ask", () => thenWork(lateHelper()))],
+	["wins the race of a late helper", () => step("ask", () => thenWork(Promise.race([lateHelper(), pause(60_000)])))],
+	["wins in new Promise in a step that goes on", () => step("ask", () => thenWork(limit(waitFor("go"), 60_000)))],
+	[
+		"is in a late helper in Promise.all with slower work",
+		() => step("ask", async () => (await Promise.all([lateHelper(), pause(5_000)]))[0]),
+	],
+	["is in a late helper that is awaited again before the signal", () => step("ask", () => raceAndAwait(1_000))],
+	["is in a late helper that is awaited again after the signal", () => step("ask", () => raceAndAwait(5_000))],
+	["a step's helper awaits", () => withWait((wait) => step("ask", () => thenWork(read(wait))))],
+	["a step awaits in new Promise", () => withWait((wait) => step("ask", () => thenWork(limit(wait, 60_000))))],
+	[
+		"a step awaits in Promise.all with slower work",
+		() => withWait((wait) => step("ask", async () => (await Promise.all([wait, pause(5_000)]))[0])),
+	],
+	[
+		"the function awaits while a step has lost it",
+		() =>
+			withWait(async (wait) => {
+				const asking = step("ask", () => limit(wait, 100).then(() => pause(5_000)));
+				return (await Promise.all([wait, asking]))[0];
+			}),
+	],
+	[
+		"is a listener of the function",
+		async () => {
+			let value: unknown;
+			void waitFor("go").then((one) => (value = one));
+			return work().then(() => value);
+		},
+	],
 	[
 		"is kept for a later step",
 		() => {
@@ -121,5 +183,5 @@ it.each<[string, Code]>([
 		},
 	],
 ])("U5 a wait that %s causes no warning", async (_, code) => {
-	expect(await play(healthy, async () => [await code(), await waitFor("go")])).toEqual([[1, 2]]);
+	expect(await play(async () => [await code(), await waitFor("go")])).toEqual([[1, 2]]);
 });

@@ -40,6 +40,10 @@ const warnOfLateResult = (name: string): void =>
 		"late result",
 	);
 
+export async function endOfStep(last: Promise<void>): Promise<void> {
+	await last;
+}
+
 const stepCode = new AsyncLocalStorage<StepAttempt>();
 
 export class StepAttempt implements CurrentStep {
@@ -59,6 +63,8 @@ export class StepAttempt implements CurrentStep {
 	declare usesJournal: true | undefined;
 	/** Called when it has ended, or its task was aborted. Then it may never end. */
 	declare onEnd: (() => void) | undefined;
+	/** The last promise through which the outcome of its body passes. */
+	#last: Promise<void> | undefined;
 	readonly #options: AttemptOptions;
 	readonly #rounds: string;
 	/** The attempts in flight of the steps inside it. */
@@ -148,11 +154,19 @@ export class StepAttempt implements CurrentStep {
 			try {
 				if (this.abortedFor !== undefined) throw this.abortedFor;
 				// The `then` of a query may begin its work, which belongs to the step.
-				stepCode.run(this, () => Promise.resolve(body())).then((value) => finish(resolve, value), this.#end);
+				this.#last = stepCode.run(this, () => Promise.resolve(body())).then((value) => finish(resolve, value), this.#end);
 			} catch (error) {
 				this.#end(error);
 			}
 		});
+	}
+
+	/** Lets the async stacks of the code that its body awaits end in `endOfStep`. The same goes for the steps inside it. */
+	markEnd(): void {
+		if (this.#last !== undefined) void endOfStep(this.#last);
+		// V8 does not follow a promise that is awaited twice.
+		this.#last = undefined;
+		for (const inner of this.#inner ?? []) inner.markEnd();
 	}
 
 	abort(reason: unknown): void {

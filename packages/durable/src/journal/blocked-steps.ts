@@ -20,8 +20,6 @@ const STACK_FRAMES = 4;
 const awaiters = createAttached<FollowedPromise, Set<StepAttempt>>();
 /** These also include races and listeners. Undefined stands for code that belongs to no known step. */
 const users = createAttached<FollowedPromise, Set<StepAttempt | undefined>>();
-/** All of them but races. */
-const readers = createAttached<FollowedPromise, Set<StepAttempt | undefined>>();
 
 /** Called in `hook` when code that is not the function's own uses one of its promises. A race or a listener blocks no step. */
 export function noteUseInStep(used: FollowedPromise, hook: (...args: never[]) => void): void {
@@ -29,7 +27,6 @@ export function noteUseInStep(used: FollowedPromise, hook: (...args: never[]) =>
 	const attempt = StepAttempt.find();
 	users.set(used, (users.get(used) ?? new Set<StepAttempt | undefined>()).add(attempt));
 	const kind = attempt && readOrigin(captureTrace(hook, STACK_FRAMES), true).kind;
-	if (kind !== "race") readers.set(used, (readers.get(used) ?? new Set<StepAttempt | undefined>()).add(attempt));
 	if (kind === "async" || kind === "all") noteAwaitInStep(used, attempt!);
 }
 
@@ -38,9 +35,8 @@ export function noteAwaitInStep(awaited: FollowedPromise | undefined, attempt: S
 	if (awaited?.isOpen) awaiters.set(awaited, (awaiters.get(awaited) ?? new Set<StepAttempt>()).add(attempt));
 }
 
-/** Whether steps have used it, and those in flight have only raced it. */
-export const isOnlyRacedInSteps = (promise: FollowedPromise): boolean =>
-	users.get(promise) !== undefined && [...(readers.get(promise) ?? [])].every((attempt) => attempt?.isOver);
+/** Whether steps have used it, and no other code that is not the function's own. */
+export const isOnlyUsedInSteps = (promise: FollowedPromise): boolean => users.get(promise)?.has(undefined) === false;
 
 /** The attempts that have used it in any way, and may still be in flight. */
 export const findUsers = (promise: FollowedPromise): (StepAttempt | undefined)[] =>

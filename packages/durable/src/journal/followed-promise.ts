@@ -20,8 +20,6 @@ export class FollowedPromise<Owner = unknown> {
 	onUse: (() => void) | undefined;
 	/** Set while it has a signal that the code has not seen. Called when it is used. */
 	onSeen: (() => void) | undefined;
-	/** In a step: the promises from before it was followed that the same callback has awaited or raced after creating this one. */
-	enclosing: FollowedPromise[] | undefined;
 	/** The next three serve `findTarget`. */
 	parent: FollowedPromise | undefined;
 	/** The one that was created before it in the same callback. */
@@ -80,9 +78,8 @@ export class FollowedPromise<Owner = unknown> {
 
 	/** The promises that its callback may settle in a way that the hooks do not show. */
 	guessWrappers(): readonly FollowedPromise[] {
-		const { kind } = this.origin;
-		const wrappers = [...((kind === "adopt" ? this.parent : this)?.enclosing ?? [])];
-		if (this.hasParent && kind !== "plain") return wrappers;
+		const wrappers: FollowedPromise[] = [];
+		if (this.hasParent && this.origin.kind !== "plain") return wrappers;
 		for (let earlier = this.#around; earlier !== undefined; earlier = earlier.#around)
 			if (earlier.origin.kind === "plain" && !isOfNode(earlier.origin)) wrappers.push(earlier);
 		return wrappers;

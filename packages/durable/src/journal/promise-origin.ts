@@ -20,6 +20,7 @@ const COMBINATORS: ReadonlyMap<string | null | undefined, Origin["kind"]> = new 
 	["all", "all"],
 	["allSettled", "all"],
 ]);
+const MAX_ASYNC_FRAMES = 200;
 const LIMITERS = /node_modules[\\/](?:p-limit|p-queue|bottleneck|async-mutex)[\\/]/;
 
 const keepSites = (_: Error, sites: NodeJS.CallSite[]): unknown => sites;
@@ -40,13 +41,21 @@ export function captureTrace(hook: (...args: never[]) => void, frames: number): 
 	return trace;
 }
 
-export function readOrigin(trace: { readonly stack?: unknown }, hasParent: boolean): Origin {
+function readSites(trace: { readonly stack?: unknown }): NodeJS.CallSite[] | undefined {
 	const { prepareStackTrace } = Error;
 	Error.prepareStackTrace = keepSites;
 	const { stack } = trace;
 	Error.prepareStackTrace = prepareStackTrace;
-	if (!Array.isArray(stack)) return { kind: "unknown" };
-	const sites = (stack as NodeJS.CallSite[]).filter(isShown);
+	return Array.isArray(stack) ? stack : undefined;
+}
+
+/** Whether a call of this async function awaits the running callback, through any chain of pending promises that does not fork. */
+export const isAwaitedBy = ({ name }: (...args: never[]) => Promise<unknown>): boolean =>
+	readSites(captureTrace(isAwaitedBy, MAX_ASYNC_FRAMES))?.at(-1)?.getFunctionName() === name;
+
+export function readOrigin(trace: object, hasParent: boolean): Origin {
+	const sites = readSites(trace)?.filter(isShown);
+	if (sites === undefined) return { kind: "unknown" };
 	const builtIn = sites.findIndex((one) => one.getLineNumber() !== null);
 	const site = sites[builtIn];
 	if (builtIn === 0) return { kind: "async", site };

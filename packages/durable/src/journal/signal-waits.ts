@@ -53,7 +53,7 @@ export class SignalWaits {
 	#hasRestored = false;
 	#requestCount = 0;
 	#unread: readonly Taken[] = [];
-	readonly #maybeLost = new UnreadSignals((signal) => this.#warnings.mayLoseSignal(signal));
+	readonly #maybeLost: UnreadSignals;
 	/** The outcomes that were still being stored when the function ended. */
 	readonly #late: JournalEntry[] = [];
 
@@ -61,6 +61,7 @@ export class SignalWaits {
 		this.#execution = execution;
 		this.#times = times;
 		this.#warnings = warnings;
+		this.#maybeLost = new UnreadSignals(execution, (signal) => warnings.mayLoseSignal(signal));
 	}
 
 	/** Called with each outcome that this attempt has stored. */

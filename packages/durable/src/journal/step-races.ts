@@ -8,7 +8,7 @@ import { findCurrentTask } from "@skein/runtime/seam";
 import { StepAttempt } from "../step-attempt.js";
 import { createAttached } from "./attached.js";
 import { FollowedPromise } from "./followed-promise.js";
-import { captureTrace, NO_TRACE } from "./promise-origin.js";
+import { captureTrace } from "./promise-origin.js";
 
 /** The limit after each `waitFor`. A wait that a later promise uses counts as needed. */
 const MAX_FOLLOWED_PROMISES = 2_000;
@@ -25,24 +25,20 @@ interface WaitingStep {
 
 const steps = new Map<StepAttempt | undefined, WaitingStep>();
 const known = createAttached<Promise<unknown>, Followed>();
-/** The waits that the running callback has created, and the promises that it has derived from others since. */
-let recent: Followed[] = [];
 let stopHooks = (): void => undefined;
 
 /** Takes the result of `waitFor`. Returns undefined outside of a running step. */
 export function watchInStep(result: Promise<unknown>): FollowedPromise | undefined {
 	const attempt = StepAttempt.find();
 	if (attempt === undefined || attempt.isOver || findCurrentTask()?.aborted) return undefined;
-	if (steps.size === 0) stopHooks = promiseHooks.createHook({ init, before, settled }) as () => void;
+	if (steps.size === 0) stopHooks = promiseHooks.createHook({ init, settled }) as () => void;
 	const wait = new FollowedPromise(attempt);
 	known.set(result, wait);
-	recent.push(wait);
 	steps.set(attempt, { waits: (steps.get(attempt)?.waits ?? new Set()).add(wait), left: MAX_FOLLOWED_PROMISES });
 	attempt.onEnd = () => stopFollowing(attempt);
 	// The hooks slow down the whole thread, and a wait that the step awaits directly cannot lose.
 	nextTurn(() => {
-		before();
-		wait.isNeeded ||= !wait.enclosing && wait.users?.some(({ origin }) => origin.kind === "async") === true;
+		wait.isNeeded ||= wait.users?.some(({ origin }) => origin.kind === "async") === true;
 		if (wait.isNeeded) forgetWait(wait);
 	});
 	return wait;
@@ -62,24 +58,6 @@ function init(promise: Promise<unknown>, parent: Promise<unknown> | undefined): 
 	step.previous = tracked;
 	step.left -= 1;
 	used?.use(tracked);
-	if (parent === undefined || recent[0]?.owner !== attempt) return;
-	if (used === undefined && ["async", "race"].includes(tracked.origin.kind)) noteEnclosing(parent, tracked);
-	recent.push(tracked);
-}
-
-/** The promise of a helper, or a `new Promise`, is older than the wait inside it, and so than the hooks. It is first seen when it is used. */
-function noteEnclosing(promise: Promise<unknown>, user: Followed): void {
-	const enclosing = new FollowedPromise(user.owner, NO_TRACE);
-	known.set(promise, enclosing);
-	enclosing.use(user);
-	for (const earlier of recent) {
-		earlier.enclosing ??= [];
-		earlier.enclosing.push(enclosing);
-	}
-}
-
-function before(): void {
-	if (recent.length > 0) recent = [];
 }
 
 function settled(promise: Promise<unknown>): void {

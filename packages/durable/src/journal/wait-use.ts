@@ -5,12 +5,12 @@
  * U2  what is not known counts as needed. So does a wait that the function polls, and one after which other code runs.
  * U3  a step that races a lost wait again gets a queued signal at once. It may be polling for the last time.
  * U4  a wait may get a signal that only reaches decided races. A newer wait for that name takes it, unless the code uses the old one first.
- * U5  some races can only be guessed: those of `new Promise`, of a helper in a step, and of a step with a wait of its function. A guess
- *     never decides which wait gets a signal. It only leads to a warning (`UnreadSignals`).
+ * U5  some races are not seen: those of `new Promise`, of a helper in a step, and of a step with a wait of its function. They never
+ *     decide which wait gets a signal, and only lead to a warning (`UnreadSignals`).
  */
 import { nextTurn } from "@skein/kernel";
 import type { StepAttempt } from "../step-attempt.js";
-import { findUsers, isOnlyRacedInSteps } from "./blocked-steps.js";
+import { findUsers, isOnlyUsedInSteps } from "./blocked-steps.js";
 import type { FollowedPromise } from "./followed-promise.js";
 import { OwnWork } from "./own-work.js";
 import { OWN_THEN } from "./promise-origin.js";
@@ -79,18 +79,16 @@ export class WaitUse {
 		return true;
 	}
 
-	/** Like `missesSignal`, but it guesses (U5). */
-	mayMissSignal(seen: () => void): boolean {
+	/**
+	 * Like `missesSignal`, for a wait of the function in a race that is not seen (U5).
+	 * @returns the steps in flight that have used it, or undefined if the function seems to get the signal
+	 */
+	mayMissSignal(seen: () => void): readonly StepAttempt[] | undefined {
 		const reached = this.#wait && guessUnawaited(this.#wait);
 		// A guess must not keep the use of another wait's unseen signal from being noticed.
-		if (reached === undefined || [...reached].some(({ onSeen }) => onSeen !== undefined)) return false;
+		if (reached === undefined || [...reached].some(({ onSeen }) => onSeen !== undefined)) return undefined;
 		this.#watchForUse(reached, seen);
-		return true;
-	}
-
-	/** The steps in flight that have used this wait of their function. */
-	findRacers(): readonly StepAttempt[] {
-		return this.#wait === undefined ? [] : findUsers(this.#wait).filter((attempt) => attempt !== undefined);
+		return [...reached].flatMap(findUsers).filter((attempt) => attempt !== undefined);
 	}
 
 	/** Lets the hooks end that watch for the use of its unseen signal. */
@@ -144,7 +142,7 @@ export class WaitUse {
 function guessUnawaited(wait: FollowedPromise): ReadonlySet<FollowedPromise> | undefined {
 	const reached = new Set([wait]);
 	for (const promise of reached) {
-		if (promise.isNeeded && !isOnlyRacedInSteps(promise)) return undefined;
+		if (promise.isNeeded && !isOnlyUsedInSteps(promise)) return undefined;
 		const users = promise.users?.filter(({ isOpen }) => isOpen) ?? [];
 		for (const user of users) if (!user.isInDecidedRace) reached.add(user.findTarget());
 		if (users.length > 0 || promise.isNeeded || promise === wait) continue;
