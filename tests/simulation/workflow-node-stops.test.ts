@@ -5,12 +5,13 @@ import {
 	actorState,
 	currentTask,
 	distributed,
+	place,
 	SkeinError,
 	spawnActor,
 	spawnFn,
 	stopActor,
 } from "skein";
-import { type DurableRun, durable, durableRun, step } from "skein/durable";
+import { type DurableRun, durable, durableRun, step, waitFor } from "skein/durable";
 import { explore, type TestCluster } from "skein/testing";
 import { expect, it } from "vitest";
 import { numbers, pause } from "./promises/notes.js";
@@ -254,4 +255,134 @@ it("the stop of all nodes does not fail a step whose kept result was on another 
 			expect(await run.result()).toEqual(numbers(6).map(() => 200_000));
 		},
 		{ runs: 1, faults: false },
+	));
+
+/** The node of the actor or the kept result. */
+let other = "";
+let uses = 0;
+
+@actor()
+class Feed {
+	where(): string {
+		return currentTask().node;
+	}
+
+	async *items(): AsyncGenerator<number> {
+		other = currentTask().node;
+		for (const item of numbers(5)) yield await pause(600, item);
+	}
+}
+
+const far = () =>
+	place().withAffinity({
+		required: {
+			terms: [{ expressions: [{ key: "kubernetes.io/hostname", operator: "NotIn", values: [currentTask().node] }] }],
+		},
+	});
+const allocateThere = distributed(() => {
+	other = currentTask().node;
+	return new Uint8Array(200_000);
+});
+
+async function askTwice(ask = (call: () => Promise<string>) => call(), delay = 3_000): Promise<void> {
+	const feed = far().spawnActor(Feed);
+	other = await feed.where();
+	await pause(delay);
+	await ask(() => feed.where());
+}
+const asksTwice = distributed(() => askTwice());
+
+const USES: Record<string, () => Promise<unknown>> = {
+	"a spawned actor": askTwice,
+	"a spawned actor through a function": () => place().onNode(currentTask().node).spawnFn(asksTwice),
+	"a spawned actor in an inner step": () => askTwice((call) => step("inner", call)),
+	"a spawned actor after the node is back": () => askTwice(undefined, 30_000),
+	"the stream of a spawned actor": () => Array.fromAsync(far().spawnActor(Feed).items()),
+	async "the stream of a keyed actor"() {
+		for (let key = 0; ; key += 1) {
+			const feed = actorOf(Feed, `${key}`);
+			if ((await feed.where()) !== currentTask().node) return Array.fromAsync(feed.items());
+		}
+	},
+	async "a kept result"() {
+		const kept = far().spawnFn(allocateThere).keep();
+		await pause(3_000);
+		return spawnFn(measure, kept);
+	},
+};
+const buys = distributed({ idempotent: true }, (use: string) =>
+	orRefund(() => {
+		uses += 1;
+		return USES[use]!().then(() => "bought");
+	}),
+);
+
+/** Begins to stop the node that the run uses. The result has a promise of the end of that. */
+async function stopOther(cluster: TestCluster, grace: "60s" | 0 = "60s"): Promise<{ readonly stopped: Promise<void> }> {
+	while (other === "") await pause(50);
+	const node = other;
+	await pause(200);
+	const stopping = cluster.runtimeOf(node)!.shutdown({ grace });
+	return { stopped: stopping.then(() => void cluster.restart(node)) };
+}
+
+it.for(Object.keys(USES).flatMap((use) => (["60s", 0] as const).map((grace) => [use, grace] as const)))(
+	"R6 the stop of another node does not fail a step that uses %s there (grace: %s)",
+	([use, grace]) =>
+		explore(
+			async ({ cluster }) => {
+				[other, uses] = ["", 0];
+				const run = await durable({ retries: 0 }).spawnFn(buys, use);
+				await (await stopOther(cluster, grace)).stopped;
+				expect([await run.result(), uses < 4]).toEqual(["bought", true]);
+			},
+			{ runs: 3, faults: false },
+		),
+);
+
+const buysAndWaits = distributed({ idempotent: true }, () => {
+	const bought = step("buy", () => askTwice().then(() => (uses += 1)));
+	return Promise.all([step("approve", () => waitFor("approval")), step("ship", async () => await bought)]);
+});
+
+it("R6 steps that wait, also for such a step, do not delay its repetition", () =>
+	explore(
+		async ({ cluster }) => {
+			[other, uses] = ["", 0];
+			const run = await durable({ retries: 0 }).spawnFn(buysAndWaits);
+			await (await stopOther(cluster)).stopped;
+			await pause(20_000);
+			expect(uses).toBe(1);
+			await run.signal("approval", "yes");
+			expect(await run.result()).toEqual(["yes", 1]);
+		},
+		{ runs: 1, faults: false },
+	));
+
+const lingers = distributed(() => pause(40_000));
+const misuses = distributed({ idempotent: true }, () =>
+	step("add", () => {
+		other = NODES.find((node) => node !== currentTask().node)!;
+		uses += 1;
+		return pause(1_000).then(callStopped);
+	}),
+);
+
+it("R6 an actor that its step has stopped fails the run after one repetition during a stop, and at once after it", () =>
+	explore(
+		async ({ cluster }) => {
+			uses = 0;
+			const run = await durable({ retries: 0 }).spawnFn(misuses);
+			await pause(500);
+			void place().onNode(other).spawnFn(lingers).outcome();
+			await pause(100);
+			const stopped = cluster.runtimeOf(other)!.shutdown({ grace: "60s" });
+			await expect(run.result()).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
+			expect(uses).toBe(2);
+			await stopped.then(() => pause(1_000));
+			const later = await durable({ retries: 0 }).spawnFn(misuses);
+			await expect(later.result()).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
+			expect(uses).toBe(3);
+		},
+		{ nodes: 2, runs: 1, faults: false },
 	));

@@ -12,7 +12,10 @@ const call = async (isContinued: boolean): Promise<unknown> => body(isContinued)
 let functions = 0;
 /** A warning comes only once for each function. */
 const createWorkflow = () =>
-	distributed({ id: `unread-signals/${++functions}`, module: import.meta.url, idempotent: true }, (isContinued: boolean) => call(isContinued));
+	distributed(
+		{ id: `unread-signals/${++functions}`, module: import.meta.url, idempotent: true },
+		(isContinued: boolean) => call(isContinued),
+	);
 
 /** Sends the signal 1 after 3 s, and 2 after 10 s. Returns the result of the run, and its warnings. */
 async function play(code: typeof body, cache: "warm" | "cold" = "warm"): Promise<unknown[]> {

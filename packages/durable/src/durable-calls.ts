@@ -206,8 +206,11 @@ export const durableCalls = {
 		(id: string, generation?: number): Promise<RunStatus> =>
 			use(async (store) => (await requireRun(store, id, generation)).status),
 	),
-	isNodeLeaving: distributed({ id: "skein/durable/is-node-leaving", ...origin }, (cordons: number): boolean =>
-		isLeaving(service().runtime!.nodes()[0], cordons),
+	/** Whether this node is leaving, or another one has stopped since that time. */
+	isNodeLeaving: distributed(
+		{ id: "skein/durable/is-node-leaving", ...origin },
+		(cordons: number, since: number): boolean =>
+			isLeaving(service().runtime!.nodes()[0], cordons) || service().stops!.hasStoppedSince(since),
 	),
 	cancel: distributed({ id: "skein/durable/cancel", ...origin }, (id: string): Promise<boolean> => {
 		const request = {};

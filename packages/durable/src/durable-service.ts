@@ -3,6 +3,7 @@ import { backoff, realClock, realRandom, SkeinError, wait } from "@skein/kernel"
 import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions, warnOfNewStore } from "@skein/runtime/seam";
 import { DirectCalls } from "./direct-calls.js";
+import { NodeStops } from "./journal/node-stops.js";
 import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import "./inspect-runs.js";
 import { openStore } from "./open-store.js";
@@ -30,6 +31,8 @@ export class DurableService implements NodeService {
 	readonly #memory: (() => Promise<RunStore>) | undefined;
 	/** Undefined until the service starts. */
 	runtime: Runtime | undefined;
+	/** Undefined until then, too. */
+	stops: NodeStops | undefined;
 	#connection: StoreConnection | undefined;
 	/** Undefined on a node without threads. */
 	#worker: RunWorker | undefined;
@@ -50,6 +53,7 @@ export class DurableService implements NodeService {
 		if (durable.server === undefined) void warnOfNewStore(runtime, "durable.store", durable.store);
 		const connection = openStore(durable, this.#memory);
 		this.#connection = connection;
+		this.stops = new NodeStops(runtime);
 		DirectCalls.offer(runtime, this);
 		const threads = runtime.nodes()[0]?.threads ?? 0;
 		this.#results = new ResultWatch(connection, realClock, threads > 0);

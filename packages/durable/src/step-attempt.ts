@@ -154,7 +154,9 @@ export class StepAttempt implements CurrentStep {
 			try {
 				if (this.abortedFor !== undefined) throw this.abortedFor;
 				// The `then` of a query may begin its work, which belongs to the step.
-				this.#last = stepCode.run(this, () => Promise.resolve(body())).then((value) => finish(resolve, value), this.#end);
+				this.#last = stepCode
+					.run(this, () => Promise.resolve(body()))
+					.then((value) => finish(resolve, value), this.#end);
 			} catch (error) {
 				this.#end(error);
 			}

@@ -5,7 +5,7 @@
  * X2  an interruption is no outcome. After the task's signal has fired, no error is stored or delivered, and nothing new begins.
  * X3  only if the run was cancelled does the function get an error, so that its `finally` runs.
  */
-import { isSkeinError, type Timer } from "@skein/kernel";
+import { isSkeinError, realDate, type Timer } from "@skein/kernel";
 import { type RunningTask, spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
 import { valueBytes } from "../stored-record.js";
@@ -44,6 +44,8 @@ export class Execution implements Resident {
 	readonly journal: RunJournal;
 	readonly waits: OpenWaits;
 	readonly own: OwnWork | undefined;
+	/** In milliseconds since 1970. */
+	readonly begunAt: number = realDate();
 	/** The next three are those of the latest call. */
 	task: RunningTask;
 	token: number;

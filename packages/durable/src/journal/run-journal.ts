@@ -53,6 +53,7 @@ export class RunJournal {
 	#replay: Promise<void> | undefined;
 	#phase: "replays" | "live" | "suspended" = "replays";
 	#hasRequestedWait = false;
+	#abandonsWaiting = false;
 	#cancelled: Error | undefined;
 
 	constructor(options: JournalOptions) {
@@ -195,6 +196,12 @@ export class RunJournal {
 		for (const [id, { reject }] of this.#waits) if (!this.#working.has(id)) reject(error);
 	}
 
+	/** From now on, steps that wait are abandoned, as after a failure (J8). */
+	abandonWaiting(): void {
+		this.#abandonsWaiting = true;
+		this.#changed();
+	}
+
 	/** Until `resume`, nothing begins. */
 	suspend(): void {
 		this.#phase = "suspended";
@@ -246,7 +253,7 @@ export class RunJournal {
 
 	#changed(): void {
 		this.#wait.reset();
-		if (!this.hasFailed || this.#cancelled !== undefined) return;
+		if (!(this.hasFailed || this.#abandonsWaiting) || this.#cancelled !== undefined) return;
 		nextTurn(() => {
 			for (const id of this.#inner) if (!this.#working.has(id)) this.#waits.get(id)?.step?.abandon();
 		});

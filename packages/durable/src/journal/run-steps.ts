@@ -7,7 +7,7 @@
  * R4  a failed step that the function repeats is in a new round, and so has new waits and children.
  * R5  a step whose call has stopped at the shutdown of another node runs again, and uses up no retry. That holds only for an attempt
  *     without entries in the journal, because a second one would not get the same signals and children.
- * R6  a step that misses an actor or a kept result while its own node stops or is drained interrupts the run, and runs again with the next attempt.
+ * R6  a step that misses an actor or a kept result when a node stops or is drained interrupts the run, and runs again with the next attempt.
  */
 import { AsyncResource } from "node:async_hooks";
 import { realDate, SkeinError } from "@skein/kernel";
@@ -160,6 +160,12 @@ export class RunSteps {
 		task.clock.schedule(BLOCKED_CHECK_MS, () => this.abandonBlocked(checks + 1));
 	}
 
+	/** The node may keep running, so no grace period would end the steps that wait. */
+	#abandonWaiting(): void {
+		this.#execution.journal.abandonWaiting();
+		this.abandonBlocked();
+	}
+
 	#innerOutcome(step: Step, result: Promise<unknown>): Promise<Outcome> {
 		return result.then((value) => {
 			if (!step.hasStarted && !step.outer!.isOver) this.#options.moveOutput(step.name);
@@ -249,7 +255,7 @@ export class RunSteps {
 			const flushing = outcome.failed ? this.#options.discardOutput(name) : this.#options.flushOutput();
 			if (flushing !== undefined) await flushing;
 		} catch (error) {
-			if (isStopError(error)) await interruptIfLeaving(execution.task, execution.facts.cordons);
+			if (isStopError(error) && (await interruptIfLeaving(execution))) this.#abandonWaiting();
 			// The steps around it must not see the error either, and would wait for ever.
 			if (execution.stopsIfInterrupted()) return outer?.end(error);
 			await this.#options.discardOutput(name);

@@ -165,7 +165,7 @@ export function warnOfBlockedSteps(task: RunningTask, steps: Steps, open: readon
 	warnOfFunction(
 		"blocked",
 		task,
-		`the function of the run ${task.fence!.run} of ${task.function} has failed, but the run still waits for ${listSteps(steps)}. The function has left these open: ${listSome(open)}. A step that awaits a wait ends with that wait, and one that awaits another step only at its timeout; in that case end the run with skein durable cancel --force, and await such promises before the step`,
+		`the function of the run ${task.fence!.run} of ${task.function} has failed or was interrupted, but the run still waits for ${listSteps(steps)}. The function has left these open: ${listSome(open)}. A step that awaits a wait ends with that wait, and one that awaits another step only at its timeout; in that case end the run with skein durable cancel --force, and await such promises before the step`,
 	);
 }
 

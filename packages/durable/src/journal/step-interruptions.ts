@@ -1,8 +1,9 @@
 /** Says which failed attempts of steps do not count, because a shutdown has made them fail (R5, R6). */
 import { isSkeinError } from "@skein/kernel";
-import { type RunningTask, spawnBlocking } from "@skein/runtime/seam";
+import { spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
 import type { StepAttempt } from "../step-attempt.js";
+import type { Execution } from "./execution.js";
 
 /** For each step. A function that has stored such an error may throw it at every call. */
 const MAX_INTERRUPTIONS = 5;
@@ -19,11 +20,17 @@ export class StepInterruptions {
 	}
 }
 
-/** Fires the task's signal now if its node is stopping or cordoned, as the end of the grace period would. */
-export async function interruptIfLeaving(task: RunningTask, cordons = 0): Promise<void> {
-	const isLeaving = await task.detached(() => spawnBlocking(durableCalls.isNodeLeaving, cordons)).outcome();
+/**
+ * Fires the task's signal now, as the end of the grace period would, if its node is stopping or cordoned, or if another node has stopped
+ * since the function began. A replay begins later, so the same stop does not interrupt it again. Returns whether it has fired.
+ */
+export async function interruptIfLeaving({ task, facts, begunAt }: Execution): Promise<boolean> {
+	const ask = () => spawnBlocking(durableCalls.isNodeLeaving, facts.cordons ?? 0, begunAt);
+	const isLeaving = await task.detached(ask).outcome();
 	// A node that does not respond has closed.
-	if (isLeaving.status !== "ok" || isLeaving.value) task.hurry();
+	if (task.isInterrupted || (isLeaving.status === "ok" && !isLeaving.value)) return false;
+	task.hurry();
+	return true;
 }
 
 const hasStoppedAtShutdown = (error: unknown): boolean =>
