@@ -156,6 +156,16 @@ it.each<[string, Code]>([
 	],
 	["is in a late helper that is awaited again before the signal", () => step("ask", () => raceAndAwait(1_000))],
 	["is in a late helper that is awaited again after the signal", () => step("ask", () => raceAndAwait(5_000))],
+	[
+		"is inside a lock in a step, and is followed by work there",
+		() =>
+			step("ask", () => {
+				const job = Promise.resolve().then(() => thenWork(waitFor("go")));
+				// The next job would be chained to this.
+				void job.catch(String);
+				return thenWork(job);
+			}),
+	],
 	["a step's helper awaits", () => withWait((wait) => step("ask", () => thenWork(read(wait))))],
 	["a step awaits in new Promise", () => withWait((wait) => step("ask", () => thenWork(limit(wait, 60_000))))],
 	[
