@@ -284,7 +284,7 @@ const allocateThere = distributed(() => {
 	return new Uint8Array(200_000);
 });
 
-async function askTwice(ask = (call: () => Promise<string>) => call(), delay = 3_000): Promise<void> {
+async function askTwice(ask = (call: () => unknown): unknown => call(), delay = 3_000): Promise<void> {
 	const feed = far().spawnActor(Feed);
 	other = await feed.where();
 	await pause(delay);
@@ -292,16 +292,20 @@ async function askTwice(ask = (call: () => Promise<string>) => call(), delay = 3
 }
 const asksTwice = distributed(() => askTwice());
 
-const USES: Record<string, () => Promise<unknown>> = {
+async function readAll(items: AsyncIterable<unknown>): Promise<void> {
+	for await (const _ of items);
+}
+
+const USES: Record<string, () => PromiseLike<unknown>> = {
 	"a spawned actor": askTwice,
 	"a spawned actor through a function": () => place().onNode(currentTask().node).spawnFn(asksTwice),
 	"a spawned actor in an inner step": () => askTwice((call) => step("inner", call)),
 	"a spawned actor after the node is back": () => askTwice(undefined, 30_000),
-	"the stream of a spawned actor": () => Array.fromAsync(far().spawnActor(Feed).items()),
+	"the stream of a spawned actor": () => readAll(far().spawnActor(Feed).items()),
 	async "the stream of a keyed actor"() {
 		for (let key = 0; ; key += 1) {
 			const feed = actorOf(Feed, `${key}`);
-			if ((await feed.where()) !== currentTask().node) return Array.fromAsync(feed.items());
+			if ((await feed.where()) !== currentTask().node) return readAll(feed.items());
 		}
 	},
 	async "a kept result"() {
