@@ -4,7 +4,9 @@
  */
 import { afterMicrotasks } from "@skein/kernel";
 import type { StepAttempt } from "../step-attempt.js";
+import type { WaitHost } from "./wait-host.js";
 import type { WaitUse } from "./wait-use.js";
+import { watchReading } from "./watch-reading.js";
 
 export interface TakingWait {
 	readonly signal: string;
@@ -14,24 +16,26 @@ export interface TakingWait {
 }
 
 export class UnreadSignals {
+	readonly #execution: WaitHost;
 	readonly #warn: (signal: string) => void;
 	/** True for those whose promises have passed the signal on as far as they can. */
 	readonly #waits = new Map<TakingWait, boolean>();
+	/** Each ends the watch of the steps that may read the signal. */
+	readonly #watches = new Map<TakingWait, () => void>();
 
-	constructor(warn: (signal: string) => void) {
+	constructor(execution: WaitHost, warn: (signal: string) => void) {
+		this.#execution = execution;
 		this.#warn = warn;
 	}
 
 	/** Called when the wait has got its signal, before its promise is settled. */
 	add(wait: TakingWait): void {
-		const racers = wait.use.findRacers();
-		if (!wait.use.mayMissSignal(() => this.#waits.delete(wait))) return;
+		const forget = (): boolean => this.#forget(wait);
+		const steps = wait.attempt === undefined ? wait.use.mayMissSignal(forget) : [wait.attempt];
+		if (steps === undefined) return;
 		this.#waits.set(wait, false);
-		afterMicrotasks(() => {
-			// It has won the race of that step.
-			if (racers.some(({ isOver }) => isOver)) this.#forget(wait);
-			else if (this.#waits.has(wait)) this.#waits.set(wait, true);
-		});
+		afterMicrotasks(() => this.#waits.has(wait) && this.#waits.set(wait, true));
+		if (steps.length > 0) this.#watches.set(wait, watchReading(this.#execution, steps, forget));
 	}
 
 	/** Called when the code has moved on from the waits that match. */
@@ -46,6 +50,8 @@ export class UnreadSignals {
 
 	#forget(wait: TakingWait): boolean {
 		wait.use.release();
+		this.#watches.get(wait)?.();
+		this.#watches.delete(wait);
 		return this.#waits.delete(wait);
 	}
 }
