@@ -98,17 +98,21 @@ console.error(runtime.missing()[0].error.message);`,
 		},
 	);
 
-	it("a workflow is refused with the reason", async () => {
+	it("a workflow is refused with the reason, and its run is left to Node.js", { timeout: 60_000 }, async () => {
 		using project = userProject({
-			"app.ts": `import { distributed } from "skein";
+			"app.ts": `import { distributed, Runtime } from "skein";
 import { durable, step } from "skein/durable";
 const flow = distributed({ idempotent: true }, () => step("one", () => 1));
-await (await durable().spawnFn(flow)).result().catch((error) => console.log(error.message));`,
+const warned = new Promise((resolve) => process.on("warning", ({ message }) => message.startsWith("workflows") && resolve(message)));
+const run = await durable({ key: "only" }).spawnFn(flow);
+console.log(await Promise.race([run.result().catch(String), ...("Bun" in globalThis ? [warned] : [])]));
+await Runtime.current().shutdown({ grace: "10s" });`,
 		});
 		const { stdout, stderr } = await runApp(project.folder);
 		// Without SQLite, the run is refused before it is stored.
 		if (version.startsWith("1.3.")) expect(stderr).toContain("this version of Bun has no node:sqlite; use Node.js");
-		else expect(stdout).toContain("workflows need promise hooks, which Bun lacks");
+		else expect(stdout).toMatch(/wait, because .* workflows need promise hooks, which Bun lacks/);
+		expect((await project.node("--import", "skein/register", "app.ts")).stdout).toBe("1\n");
 	});
 
 	it("a thread does not repeat Bun.write", async () => {

@@ -68,7 +68,7 @@ export async function storeThrown(attempt: Attempt, error: unknown, node: string
 	if (node !== host.name && (isSkeinError(error, "SKEIN_DURABLE_FORMAT") || isUnknownSection(error)))
 		return attempt.putBack({ problem: `${node}: ${errorMessage(error)}` }, OLD_NODE_RETRY_DELAY_MS);
 	// For example, the node cannot import the module or start a thread. That says nothing about the run.
-	if (attempt.wasRefused && isSkeinError(error)) {
+	if (isSkeinError(error) && (attempt.wasRefused || error.details.isFaultOfNode === true)) {
 		const { function: id } = run.head;
 		warnOnce(`workflows: the runs of ${id} wait, because ${node} cannot start them: ${error.message}`, error.code, id);
 		return attempt.putBack({ problem: `${node}: ${error.message}` }, NO_NODE_RETRY_DELAY_MS);

@@ -48,6 +48,7 @@ function follow(task: RunningTask, body: () => unknown, getsCancel: boolean): un
 		throw new SkeinError(
 			"SKEIN_CONFIG_INVALID",
 			"workflows need promise hooks, which Bun lacks; run them with Node.js",
+			{ details: { isFaultOfNode: true } },
 		);
 	const own = new OwnWork({ hasLimit: !getsCancel });
 	ownWorks.set(task, own);
