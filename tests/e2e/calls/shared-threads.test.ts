@@ -107,6 +107,34 @@ console.log(JSON.stringify(Object.fromEntries(names.map((name) => [name.slice(0,
 	]);
 });
 
+it.each(["fs.cpSync", "await fs.promises.cp", "await promisify(fs.cp)"])(
+	"%s at the top level of a module keeps the files that the program has written",
+	async (copy) => {
+		using project = userProject({
+			"seed/rows.txt": "head;",
+			"seed/deep/rows.txt": "head;",
+			"seed/state.txt": "initial",
+			"seed/secret.txt": "",
+			"jobs.js": `import fs from "node:fs"; import { promisify } from "node:util"; import { threadId } from "node:worker_threads"; import { distributed } from "skein";
+${copy}("seed/rows.txt", "one.txt");
+${copy}("seed", "out", { recursive: true });
+${copy}("seed", "filtered", { recursive: true, filter: (path) => !path.includes("secret") });
+${copy}("seed", "own" + threadId, { recursive: true }); fs.writeFileSync("own" + threadId + "/state.txt", "own");
+export const look = distributed(() => fs.readFileSync("own" + threadId + "/state.txt", "utf8"));`,
+			"app.js": `import fs from "node:fs"; import { spawnFn } from "skein"; import { look } from "./jobs.js";
+const files = ["one.txt", "out/deep/rows.txt", "filtered/rows.txt"];
+for (const file of files) fs.appendFileSync(file, "main;");
+fs.writeFileSync("out/state.txt", "changed");
+console.log(await spawnFn(look), fs.existsSync("filtered/secret.txt"), ...[...files, "out/state.txt"].map((file) => fs.readFileSync(file, "utf8")));`,
+		});
+		const { stdout, stderr } = await project.node("app.js");
+		expect(stdout, stderr).toBe("own false head;main; head;main; head;main; changed\n");
+		expect(stderr.match(/(?<=SkeinWarning: ).*/g)).toEqual([
+			expect.stringMatching(/jobs\.js:3:\d+ is skipped in worker threads, because it would overwrite \S*state\.txt/),
+		]);
+	},
+);
+
 it("what a module's timer writes to its streams in a thread is appended, with a warning", async () => {
 	using project = userProject({
 		"jobs.js": `import fs from "node:fs"; import { once } from "node:events"; import { PassThrough } from "node:stream"; import { distributed } from "skein";

@@ -13,18 +13,7 @@
  * F6  code belongs to an import by its async context. What an earlier module does meanwhile is not part of it.
  * F7  a module that a task imports itself only gets the warnings. The program may never have run it.
  */
-import {
-	closeSync,
-	openSync,
-	readdirSync,
-	readFileSync,
-	readSync,
-	type Stats,
-	statSync,
-	type WriteStream,
-} from "node:fs";
-import { resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { type CopyOptions, lstatSync, readFileSync, statSync, type WriteStream } from "node:fs";
 import { platform, realClock } from "@skein/kernel";
 import { warnAtOnce } from "../disposal.js";
 import { guardBunFiles, wrapBunWrites } from "./bun-writes.js";
@@ -42,23 +31,28 @@ import {
 } from "./reopened-files.js";
 import { currentTaskStore } from "./running-task.js";
 import type { Import } from "./task-store.js";
+import {
+	attempt,
+	findWritten,
+	hasEntries,
+	own,
+	pathOf,
+	readStart,
+	setRunStart,
+	statIfWritten,
+} from "./written-files.js";
 
 /** How long F5 applies after an import. */
 const UNAWAITED_MS = 5_000;
 /** The operating system stamps files with a coarse clock. */
 const CLOCK_TICK_MS = 20;
-/** Compilers fill their caches while a module is imported. */
-const CACHE = /[\\/](?:node_modules|\.cache)[\\/]/;
 
 const REASON = "each worker thread runs the top level of the modules that it loads again";
 const ADVICE = "Do this in a statement of the entry, or only if isMainThread";
 
-/** The files that this thread was the first to write. */
-const own = new Set<string>();
 /** The files of F1, each with the import that was to overwrite it. */
 const kept = new Map<string, Import>();
 const warned = new Set<string>();
-let runStart = 0;
 
 /** Decides a call. Returns true to leave it out. */
 type Guard = (args: unknown[], during: Import) => boolean;
@@ -81,7 +75,7 @@ const GUARDS: Readonly<Record<string, Guard>> = {
 };
 
 export function protectWrittenFiles(processStart: number): void {
-	runStart = processStart;
+	setRunStart(processStart);
 	endPreloadGuard();
 	const fs = process.getBuiltinModule("node:fs");
 	for (const [name, guard] of Object.entries(GUARDS)) {
@@ -98,6 +92,7 @@ export function protectWrittenFiles(processStart: number): void {
 		});
 	}
 	guardBun();
+	guardCopying(fs);
 	guardOpening(fs);
 	watchDescriptors();
 	syncNamedImports();
@@ -138,6 +133,27 @@ function endPreloadGuard(): void {
 	for (const message of new Set<string>(Reflect.get(globalThis, key)))
 		queueMicrotask(() => warnAtOnce("SKEIN_NODE_SURROUNDINGS", message));
 	Reflect.deleteProperty(globalThis, key);
+}
+
+/** `cp` copies in native code, unless it has a filter. So it gets one, which treats each file like `copyFile`. */
+function guardCopying(fs: typeof import("node:fs")): void {
+	const guard: Parameters<typeof wrap>[2] = (call, args) => {
+		const during = findImport() ?? findImportOfTask();
+		const [source, target, ...rest] = args;
+		const options = (typeof rest[0] === "function" ? undefined : rest.shift()) as CopyOptions | undefined;
+		if (during === undefined || options?.force === false) return call(args);
+		const place = findCallingPlace();
+		const filter = (from: string, to: string): unknown => {
+			const decide = (isWanted: boolean): boolean =>
+				isWanted &&
+				(lstatSync(from).isDirectory() || !keeps(to, () => attempt(() => readFileSync(from)), during, place));
+			const isWanted = options?.filter ? options.filter(from, to) : true;
+			return isWanted instanceof Promise ? isWanted.then(decide) : decide(isWanted);
+		};
+		return call([source, target, { ...options, filter }, ...rest]);
+	};
+	for (const name of ["cp", "cpSync"]) wrap(fs, name, guard);
+	wrap(fs.promises, "cp", guard);
 }
 
 function guardOpening(fs: typeof import("node:fs")): void {
@@ -194,10 +210,11 @@ function findWriter(opener: Import): Writer {
 const flagOf = (options: unknown): unknown => (options as { flag?: unknown } | undefined)?.flag ?? "w";
 const empties = (flags: unknown): boolean => flags === "w" || flags === "w+";
 
-function keeps(file: unknown, getData: () => Buffer | undefined, during: Import): boolean {
+/** @param place for warnings, if the code that asked for the write is not on the stack */
+function keeps(file: unknown, getData: () => Buffer | undefined, during: Import, place?: string): boolean {
 	const path = findWritten(file);
 	if (path === undefined) return false;
-	if (during.isOfTask) return warnOfLoss("overwrites", path, during);
+	if (during.isOfTask) return warnOfLoss("overwrites", path, during, place);
 	const data = getData();
 	const content = data && attempt(() => readStart(path, data.length));
 	const isRepeated = content !== undefined && data!.subarray(0, content.length).equals(content);
@@ -206,18 +223,18 @@ function keeps(file: unknown, getData: () => Buffer | undefined, during: Import)
 		own.add(path);
 		return false;
 	}
-	if (!isRepeated && during.end !== undefined) return warnOfLoss("overwrites", path, during);
+	if (!isRepeated && during.end !== undefined) return warnOfLoss("overwrites", path, during, place);
 	if (!isRepeated) {
-		warn(findCallingPlace(), `is skipped in worker threads, because it would overwrite ${path}: ${REASON}. ${ADVICE}`);
+		warn(place, `is skipped in worker threads, because it would overwrite ${path}: ${REASON}. ${ADVICE}`);
 	}
-	if (during.end !== undefined && attempt(() => statSync(path).size) !== data!.length) warnOfRepetition(path);
+	if (during.end !== undefined && attempt(() => statSync(path).size) !== data!.length) warnOfRepetition(path, place);
 	kept.set(path, during);
 	return true;
 }
 
-function warnOfRepetition(path: string): void {
+function warnOfRepetition(path: string, place?: string): void {
 	const why = `${path} already has this data, and ${REASON}, including work that it does not await`;
-	warn(findCallingPlace(), `is skipped in a worker thread, because ${why}. ${ADVICE}`);
+	warn(place, `is skipped in a worker thread, because ${why}. ${ADVICE}`);
 }
 
 function isRepeatedAppend(file: unknown, during: Import): boolean {
@@ -245,60 +262,20 @@ function reopen(file: unknown, flags: unknown): ReopenedFile | undefined {
 }
 
 /** Always returns false, because the call happens. */
-function warnOfLoss(verb: string, file: unknown, during: Import): false {
+function warnOfLoss(verb: string, file: unknown, during: Import, place?: string): false {
 	// A timer that removes files, as that of a queue does, is not a repetition.
 	const path = during.end === undefined || verb === "overwrites" ? pathOf(file) : undefined;
 	const stats = path === undefined || own.has(path) ? undefined : statIfWritten(path);
 	if (path === undefined || stats === undefined || stats.birthtimeMs > during.startedAt - CLOCK_TICK_MS) return false;
 	if (stats.isDirectory() ? !hasEntries(path) : stats.size === 0) return false;
 	const why = `${REASON}. What was written to it in this run is lost`;
-	warn(findCallingPlace(), `${verb} ${path} in a worker thread, because ${why}. ${ADVICE}`);
+	warn(place, `${verb} ${path} in a worker thread, because ${why}. ${ADVICE}`);
 	return false;
 }
 
-function warn(place: string, message: string): void {
+function warn(given: string | undefined, message: string): void {
+	const place = given ?? findCallingPlace();
 	if (warned.has(place)) return;
 	warned.add(place);
 	warnAtOnce("SKEIN_NODE_SURROUNDINGS", `${place} ${message}`);
-}
-
-/** The path of a file that someone else has written in this run. Any other file is this thread's from now on. */
-function findWritten(file: unknown): string | undefined {
-	const path = pathOf(file);
-	if (path === undefined || own.has(path)) return undefined;
-	if (statIfWritten(path)?.isFile() === true) return path;
-	own.add(path);
-	return undefined;
-}
-
-function pathOf(file: unknown): string | undefined {
-	const name = file instanceof URL && file.protocol === "file:" ? fileURLToPath(file) : file;
-	const path = typeof name === "string" || Buffer.isBuffer(name) ? resolve(String(name)) : undefined;
-	// `/dev/stdout` may lead to a file.
-	return path === undefined || CACHE.test(path) || /^\/(?:dev\/(?!shm)|proc\/)/.test(path) ? undefined : path;
-}
-
-function statIfWritten(path: string): Stats | undefined {
-	const stats = attempt(() => statSync(path));
-	return stats !== undefined && stats.mtimeMs >= runStart ? stats : undefined;
-}
-
-const hasEntries = (path: string): boolean => attempt(() => readdirSync(path).length > 0) === true;
-
-function readStart(path: string, length: number): Buffer {
-	const [fd, bytes] = [openSync(path, "r"), Buffer.alloc(length)];
-	try {
-		return bytes.subarray(0, readSync(fd, bytes));
-	} finally {
-		closeSync(fd);
-	}
-}
-
-/** The guarded call itself creates the file, or reports why it cannot. */
-function attempt<T>(read: () => T): T | undefined {
-	try {
-		return read();
-	} catch {
-		return undefined;
-	}
 }

@@ -26,6 +26,7 @@ type Guard = (args: unknown[]) => unknown[] | undefined;
 const GUARDS: Readonly<Record<string, Guard>> = {
 	writeFile: (args) => (empties(optionsOf(args[2]).flag ?? "w") && keeps(args[0], args[1]) ? undefined : args),
 	copyFile: (args) => (keeps(args[1]) ? undefined : args),
+	cp: filterCopies,
 	truncate: (args) => (keeps(args[0]) ? undefined : args),
 	open: (args) => (reopens(args[0], args[1]) ? args.with(1, String(args[1]).replace("w", "a")) : args),
 	rm: (args) => warnOfLoss(args, 1),
@@ -66,13 +67,29 @@ const empties = (flags: unknown): boolean => flags === "w" || flags === "w+";
 const optionsOf = (options: unknown): Record<string, unknown> =>
 	typeof options === "string" ? { encoding: options } : { ...(options as object) };
 
-function keeps(file: unknown, data?: unknown): boolean {
-	const path = findWritten(file);
+/** `cp` copies in native code, unless it has a filter. */
+function filterCopies(args: unknown[]): unknown[] {
+	const [source, target, ...rest] = args;
+	const options = optionsOf(typeof rest[0] === "function" ? undefined : rest.shift()) as import("node:fs").CopyOptions;
+	const place = findPlace();
+	if (place === undefined || options.force === false) return args;
+	const filter = (from: string, to: string): unknown => {
+		const decide = (isWanted: boolean): boolean =>
+			isWanted && (fs.lstatSync(from).isDirectory() || !keeps(to, undefined, place));
+		const isWanted = options.filter ? options.filter(from, to) : true;
+		return isWanted instanceof Promise ? isWanted.then(decide) : decide(isWanted);
+	};
+	return [source, target, { ...options, filter }, ...rest];
+}
+
+/** @param place the code that asked for the write, if it is not on the stack */
+function keeps(file: unknown, data?: unknown, place?: string): boolean {
+	const path = findWritten(file, place);
 	if (path === undefined) return false;
 	const bytes = typeof data === "string" || data instanceof Uint8Array ? Buffer.from(data) : undefined;
 	const start = bytes && readStart(path, bytes.length);
 	if (start === undefined || !bytes!.subarray(0, start.length).equals(start))
-		warn(`is skipped, because it would overwrite ${path}`);
+		warn(`is skipped, because it would overwrite ${path}`, place);
 	// Another thread may be in the middle of the same write. Nothing is lost then.
 	else if (start.length < bytes!.length) own.add(path);
 	return !own.has(path);
@@ -92,13 +109,13 @@ function warnOfLoss(args: unknown[], files: number): unknown[] {
 }
 
 /** The path of a file that someone else has written in this run, if the program's own code is calling. */
-function findWritten(file: unknown): string | undefined {
+function findWritten(file: unknown, place?: string): string | undefined {
 	const name = file instanceof URL ? fileURLToPath(file) : file;
 	const path = typeof name === "string" ? resolve(name) : undefined;
 	if (path === undefined || IGNORED.test(path) || own.has(path)) return undefined;
 	const stats = fs.existsSync(path) ? fs.statSync(path, { throwIfNoEntry: false }) : undefined;
 	const isStored = stats !== undefined && (stats.isFile() || stats.isDirectory());
-	if (isStored && stats.mtimeMs >= performance.timeOrigin) return findPlace() && path;
+	if (isStored && stats.mtimeMs >= performance.timeOrigin) return (place ?? findPlace()) && path;
 	own.add(path);
 	return undefined;
 }
@@ -120,7 +137,7 @@ function findPlace(): string | undefined {
 	return places?.find((place) => !IGNORED.test(place) && !place.includes("guard-preloads"));
 }
 
-function warn(what: string): void {
-	const message = `in a worker thread, ${findPlace()} ${what}. Node.js runs a preloaded module again in each thread; do this only if isMainThread`;
+function warn(what: string, place = findPlace()): void {
+	const message = `in a worker thread, ${place} ${what}. Node.js runs a preloaded module again in each thread; do this only if isMainThread`;
 	warnings.push(message);
 }
