@@ -10,6 +10,7 @@ createWriteStream("streamed.txt").end();`;
 const NAMES = "{ closeSync, createWriteStream, openSync, writeFileSync }";
 
 const FILES = {
+	"node.config.json": '{ "nodeOptions": { "import": ["./first.mjs"], "title": "app" } }',
 	"first.mjs": `import ${NAMES} from "node:fs"; import { threadId } from "node:worker_threads"; ${WRITES}`,
 	"first.cjs": `const ${NAMES} = require("node:fs"), { threadId } = require("node:worker_threads"); ${WRITES}`,
 	"job.mjs": `import { writeFileSync } from "node:fs";
@@ -28,6 +29,7 @@ console.log((await spawnFn(job)) === flags(), files.map((file) => readFileSync(f
 it.each([
 	[["--title", "app", "--import", "./first.mjs"], ""],
 	[[], "--max-old-space-size=500 -r ./first.cjs"],
+	[["--config-file=node.config.json"], undefined],
 ])("a preloaded module does not empty the program's files in a thread: %j %s", async (flags, NODE_OPTIONS) => {
 	using project = userProject(FILES);
 	const options = { cwd: project.folder, env: { ...process.env, NODE_OPTIONS, SKEIN_POOL_THREADS: "1" } };
@@ -41,3 +43,39 @@ it.each([
 		"the task ran",
 	]);
 });
+
+it.each(["cpSync", "await promises.cp"])("%s in a preloaded module keeps the program's files", async (copy) => {
+	using project = userProject({
+		"seed/rows.txt": "head ",
+		"first.js": `import { cpSync, promises } from "node:fs";\n${copy}("seed", "out", { recursive: true });`,
+		"app.js": `import { appendFileSync } from "node:fs"; import { distributed, spawnFn } from "skein";
+export const nothing = distributed(() => {});
+appendFileSync("out/rows.txt", "row");
+await spawnFn(nothing);`,
+	});
+	const { stderr } = await project.node("--import", "./first.js", "app.js");
+	expect(project.lines("out/rows.txt")).toEqual(["head row"]);
+	expect(stderr).toMatch(/first\.js:2:\d+ is skipped, because it would overwrite \S*rows\.txt/);
+});
+
+const config = { nodeOptions: { conditions: "staging", addons: true, "experimental-global-navigator": false } };
+
+it.each([config, { configs: [{ nodeVersion: Number.parseInt(process.versions.node, 10), config }] }])(
+	"a thread has the flags of Node's configuration file, although the program preloads a module: %j",
+	async (file) => {
+		using project = userProject({
+			"package.json":
+				'{ "name": "app", "type": "module", "imports": { "#db": { "staging": "./staging.js", "default": "./live.js" } } }',
+			"node.config.json": JSON.stringify(file),
+			"first.js": "",
+			"staging.js": 'export default "staging";',
+			"live.js": 'export default "live";',
+			"app.js": `import { distributed, spawnFn } from "skein";
+export const look = distributed(async () => [(await import("#db")).default, typeof navigator]);
+console.log(...await look(), ...await spawnFn(look));`,
+		});
+		const args = ["--config-file=node.config.json", "--import", "./first.js", "app.js"];
+		const result = await runCommand(process.execPath, args, { cwd: project.folder, env: { NODE_OPTIONS: undefined } });
+		expect(result).toMatchObject({ stdout: "staging undefined staging undefined\n", stderr: "" });
+	},
+);

@@ -9,6 +9,7 @@ import { keepBunConsoleBlocking } from "../bun-console.js";
 import type { ProcessInfo } from "../channel-messages.js";
 import { warnAtOnce } from "../disposal.js";
 import { warnOfBunVariables } from "./bun-variables.js";
+import { readConfigFlags } from "./config-flags.js";
 
 export interface WorkerOptions {
 	/** Modules that are preloaded with `--import` or `--require` see these, too. */
@@ -59,7 +60,7 @@ function joinValues(flags: readonly string[]): string[] {
 }
 
 function preloadsOwnFile(): boolean {
-	const flags = [process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" ").split(/ +(?=-)/);
+	const flags = [...readConfigFlags(), process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" ").split(/ +(?=-)/);
 	const skein = new URL("..", import.meta.url).href;
 	return flags.some((flag) => PRELOADED_PATH.test(flag) && !flag.includes("node_modules") && !flag.includes(skein));
 }
@@ -69,8 +70,11 @@ function startWithFlags<T>(options: WorkerOptions, start: (options: WorkerOption
 	// A thread that inherits `--input-type` refuses to load a file. With `--inspect-brk` it would wait for a debugger of its own.
 	const isForMainOnly = (flag: string, at: number): boolean =>
 		/^--(?:input-type|inspect-brk|inspect-wait)/.test(flag) || flags[at - 1] === "--input-type";
-	if (flags.length === process.execArgv.length && !flags.some(isForMainOnly)) return start(options);
-	const execArgv = flags.filter((flag, at) => !isForMainOnly(flag, at));
+	// A thread with its own flags or environment inherits nothing from the configuration file.
+	const configured = readConfigFlags();
+	const inherits = flags.length === process.execArgv.length && (options.env === undefined || configured.length === 0);
+	if (inherits && !flags.some(isForMainOnly)) return start(options);
+	const execArgv = [...configured, ...flags].filter((flag, at) => !isForMainOnly(flag, at - configured.length));
 	try {
 		return start({ ...options, execArgv });
 	} catch (error) {
@@ -89,7 +93,7 @@ function stackLimit(): ResourceLimits {
 }
 
 /**
- * On a large machine, V8 13 doubles a young generation up to 192 MiB as a long job continues, however little of it
+ * On a large machine, V8 doubles a young generation up to 192 MiB as a long job continues, however little of it
  * survives. A pool has one for each core. Elsewhere V8's own limit is lower, and stays.
  */
 function youngGenerationLimit(): ResourceLimits {
