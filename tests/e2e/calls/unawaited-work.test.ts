@@ -74,7 +74,7 @@ ${end}`;
 describe("a write that no task awaits", () => {
 	const writing = (statement: string, end = "") => ({
 		"app.js": `import { spawn } from "node:child_process";
-import { createWriteStream } from "node:fs";
+import fs, { createWriteStream } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { distributed, Runtime, spawnFn } from "skein";
 export const save = distributed(() => { ${statement}; });
@@ -90,6 +90,27 @@ ${end}`,
 	])("makes the program exit with 1 if it fails: %s; %s", async (statement, end) => {
 		using project = userProject(writing(statement, end));
 		expect(await project.node("app.js")).toMatchObject({ code: 1, stderr: expect.stringContaining("ENOENT") });
+	});
+
+	// This occupies the threads of libuv, so the first step of a write takes a while.
+	const DELAY =
+		'for (let n = 0; n < 4; n++) process.getBuiltinModule("crypto").pbkdf2("", "", 2e5, 32, "sha256", () => {})';
+
+	it.each([
+		'fs.promises.cp("seed", "out", { recursive: true })',
+		'fs.cp("seed", "out", { recursive: true }, () => {})',
+		'new fs.Utf8Stream({ dest: "out/rows.txt", mkdir: true }).write("row")',
+	])("is finished: %s", async (statement) => {
+		using project = userProject({ ...writing(`${DELAY}; ${statement}`), "seed/rows.txt": "row" });
+		expect(await project.node("app.js")).toMatchObject({ code: 0, stderr: "" });
+		expect(project.lines("out/rows.txt")).toEqual(["row"]);
+	});
+
+	it("is finished after another one has failed at once, and its callback has thrown", async () => {
+		const fails = 'fs.writeFile("no.txt", "", { signal: AbortSignal.abort() }, (error) => { throw error; })';
+		using project = userProject(writing(`try { ${fails}; } catch {} ${DELAY}; fs.promises.cp("app.js", "copy.js")`));
+		expect(await project.node("app.js")).toMatchObject({ code: 0, stderr: "" });
+		expect(project.lines("copy.js")).toEqual(project.lines("app.js"));
 	});
 
 	it("makes skein run exit with 1 if it fails on a node", async () => {
@@ -177,6 +198,16 @@ await spawnFn(order);`,
 	expect(stdout).toBe("");
 	expect(stderr).toMatch(/SKEIN_NODE_SURROUNDINGS.* "exit" listener at .*app\.js:5:\d+ is not called/);
 	expect(stderr).toContain("the mail was not sent");
+});
+
+it("a callback of process.finalization gets the warning of an exit listener", async () => {
+	using project = userProject({
+		"app.js": `import { distributed, spawnFn } from "skein";
+export const open = distributed(() => void process.finalization.register(globalThis, () => console.log("called")));
+await spawnFn(open);`,
+	});
+	const stderr = expect.stringMatching(/SKEIN_NODE_SURROUNDINGS.* "exit" listener at .*app\.js:2:\d+ is not called/);
+	expect(await project.node("app.js")).toMatchObject({ stdout: "", stderr });
 });
 
 it("a thread that is blocked when it should write its buffered output is reported as blocked", async () => {

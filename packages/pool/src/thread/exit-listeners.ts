@@ -17,6 +17,8 @@ import { wrap } from "./pending-writes.js";
 const SKEIN = new URL("../..", import.meta.url).href;
 const PINO = /[\\/]node_modules[\\/](?:pino|on-exit-leak-free)[\\/]/;
 const INSTALLED = /^node:|[\\/]node_modules[\\/]/;
+/** `process.finalization` adds a listener for its first caller. */
+const FINALIZATION = "node:internal/process/finalization";
 
 type Listener = (code: number) => void;
 
@@ -30,7 +32,7 @@ export function watchExitListeners(word: Int32Array): void {
 	process.on("newListener", (event: string | symbol, listener: Listener) => {
 		const site = event === "exit" || event === "beforeExit" ? findAdder() : undefined;
 		if (site === undefined) return;
-		const source = site.told ?? site.file;
+		const source = site.file === FINALIZATION ? findCallingPlace() : (site.told ?? site.file);
 		if (site.file.startsWith(SKEIN) || PINO.test(source)) {
 			if (event !== "exit" || hasListeners === undefined) return;
 			listeners.add(listener);

@@ -2,8 +2,8 @@
  * Counts the writes to files and child processes that are in flight in a worker thread, so that the thread is not ended in the middle of them. A
  * function may return without awaiting a write, and on the main thread the event loop would finish it.
  *
- * W1  `writeFile`, `appendFile` and `copyFile` count until they have settled. So do `open` and `write` with a callback, which
- *     the streams of loggers use.
+ * W1  `writeFile`, `appendFile`, `copyFile` and `cp` count until they have settled. So do `mkdir`, `open` and `write` with a callback,
+ *     which `fs.Utf8Stream` and the streams of loggers use.
  * W2  a write stream counts while it, or a stream that is piped into it, has something to do. One that is only open does not count.
  * W3  the input of a child process is such a stream. After its end, so is a stream into which the child's output is piped.
  * W4  if the error of such a write is not handled, the write is lost, and the thread's host reports that in the exit code.
@@ -44,12 +44,12 @@ export function countWrites(pending: Int32Array): void {
 		// The code that awaits this may start the next write.
 		return result.finally(() => setImmediate(count, -1));
 	};
-	for (const name of ["writeFile", "appendFile", "copyFile"]) {
+	for (const name of ["writeFile", "appendFile", "copyFile", "cp"]) {
 		wrap(fs, name, (call, args) => countCallback(count, call, args));
 		wrap(fs.promises, name, (call, args) => countPromise(call(args) as Promise<unknown>));
 	}
 	wrapBunWrites((write) => countPromise(write()));
-	for (const name of ["open", "write"]) wrap(fs, name, (call, args) => countCallback(count, call, args));
+	for (const name of ["mkdir", "open", "write"]) wrap(fs, name, (call, args) => countCallback(count, call, args));
 	const countStream = createStreamCounter(count, (stream) => describeWrite(pending, stream && inputs.get(stream)));
 	countStream(fs.WriteStream.prototype);
 	subscribe("child_process", (message) => {
@@ -86,16 +86,23 @@ export function wrap(
 	methods[name] = Object.defineProperties(wrapped, properties);
 }
 
-function countCallback(count: Count, call: Call, args: unknown[]): unknown {
+export function countCallback(count: Count, call: Call, args: unknown[]): unknown {
 	const callback = args.at(-1);
 	if (typeof callback !== "function") return call(args);
+	let isCounted = false;
+	const begin = (): void => {
+		if (!isCounted) count(1);
+		isCounted = true;
+	};
 	const done = (...results: unknown[]): void => {
+		// Node.js calls back at once if the signal has fired, or the permission model refuses the file. The callback may throw.
+		begin();
 		count(0, results[0]);
 		setImmediate(count, -1);
 		callback(...results);
 	};
 	const result = call([...args.slice(0, -1), done]);
-	count(1);
+	begin();
 	return result;
 }
 
