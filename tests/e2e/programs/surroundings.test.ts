@@ -87,6 +87,17 @@ export const look = distributed(() => [typeof gc, ...process.argv.slice(1)]);`,
 	expect({ stdout, stderr }).toEqual({ stdout: "function one two\n", stderr: "" });
 });
 
+it("tasks that hold much memory run without a warning if the permission model refuses the inspector", async () => {
+	using project = userProject({
+		"app.js": `import { setTimeout } from "node:timers/promises"; import { distributed, spawnFn } from "skein";
+export const hold = distributed(async () => (await setTimeout(200, new Uint8Array(2 ** 24).fill(1)))[0]);
+console.log((await Promise.all(Array.from({ length: 20 }, () => spawnFn(hold)))).length);`,
+	});
+	const allowed = ["fs-read=*", "fs-write=*", "worker", "addons"].map((what) => `--allow-${what}`);
+	const result = await project.node("--permission", ...allowed, "--disable-warning=SecurityWarning", "app.js");
+	expect(result).toMatchObject({ stdout: "20\n", stderr: "" });
+});
+
 it("`skein run` names a flag that neither it nor Node.js knows, and a flag without its value", async () => {
 	using project = userProject({ "app.js": "" });
 	expect((await project.skein("run", "app.js", "--node", "2")).stderr).toMatch(/did you mean "--nodes"/);

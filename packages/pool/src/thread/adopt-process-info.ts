@@ -10,6 +10,7 @@ import { watchPackageActions } from "./package-actions.js";
 import { countWrites } from "./pending-writes.js";
 import { connectProgram } from "./program-state.js";
 import { currentTaskStore } from "./running-task.js";
+import { countReads } from "./task-memory.js";
 
 const SONIC_BOOM = /[\\/]node_modules[\\/]sonic-boom[\\/]index\.js$/;
 
@@ -20,6 +21,7 @@ export function adoptProcessInfo({ surroundings, logs, disposal, program, comman
 	process.execPath = findExecutable()?.execPath ?? process.execPath;
 	watchCommonJs();
 	adoptCommands(commands);
+	countReads();
 	// This comes first, so that it sees only the writes that happen.
 	watchPackageActions();
 	protectWrittenFiles(surroundings?.startedAt ?? performance.timeOrigin);

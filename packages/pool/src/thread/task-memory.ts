@@ -14,6 +14,7 @@
  */
 import { findYoungGeneration, platform, realClock, wait } from "@skein/kernel";
 import type { MemoryRequest, MemoryResponse } from "../channel-messages.js";
+import { countCallback, wrap } from "./pending-writes.js";
 import type { RunningTask } from "./running-task.js";
 
 /** The bytes that the tasks of one function may hold together, and at most a quarter of the heap's limit. */
@@ -143,7 +144,6 @@ function fitting(before: Measure, after: Measure): number {
  */
 async function watch({ find, isShared }: MeasuredTasks): Promise<{ isBusy: boolean; isCalm: boolean }> {
 	const [tasks, until] = [find(), realClock.now() + MAX_LOADING_MS];
-	const readsFiles = (): boolean => process.getActiveResourcesInfo().some((name) => name.startsWith("FSReq"));
 	let moved = 0;
 	for (let samples = 1; ; samples += 1) {
 		const [before, youngBefore] = [usedBytes(), youngBytes()];
@@ -156,6 +156,29 @@ async function watch({ find, isShared }: MeasuredTasks): Promise<{ isBusy: boole
 		// Other functions may never let the thread be idle.
 		if (!readsFiles() && (change < SMALL_TASK_BYTES || (samples > 2 && isShared()))) return { isBusy: false, isCalm };
 	}
+}
+
+/** The calls of `readFile` in flight, which Node.js does not list among its active requests. */
+let reads = 0;
+
+const readsFiles = (): boolean =>
+	reads > 0 || process.getActiveResourcesInfo().some((name) => name.startsWith("FSReq"));
+
+/** Called before modules are loaded. The async hook of `watchFileJobs` would slow down every callback of the thread. */
+export function countReads(): void {
+	const fs = process.getBuiltinModule("node:fs");
+	const count = (change: number): void => {
+		reads += change;
+	};
+	wrap(fs, "readFile", (call, args) => countCallback(count, call, args));
+	wrap(fs.promises, "readFile", async (call, args) => {
+		count(1);
+		try {
+			return await call(args);
+		} finally {
+			count(-1);
+		}
+	});
 }
 
 function measure(limit: number, find: FindTasks): Measure {
@@ -174,7 +197,7 @@ const youngBytes = (): number => findYoungGeneration()?.space_used_size ?? 0;
 const statistics = () => process.getBuiltinModule("node:v8").getHeapStatistics();
 
 async function collectGarbage(): Promise<void> {
-	if (!process.features.inspector || platform.isBun) return;
+	if (!process.features.inspector || platform.isBun || process.permission?.has("inspector") === false) return;
 	const session = new (process.getBuiltinModule("node:inspector").Session)();
 	session.connect();
 	// If this fails, garbage counts as memory of the tasks until the next delay is over.
