@@ -8,12 +8,14 @@ import { runCommand } from "../support/run-command.js";
 import { userProject } from "../support/user-project.js";
 
 const FILES = {
-	"jobs.js": `import { isMainThread } from "node:worker_threads";
+	"jobs.js": `import fs from "node:fs";
+import { isMainThread } from "node:worker_threads";
 import { actor, distributed } from "skein";
 
 const named = (name) => ({ id: "my-app/" + name, module: import.meta.url });
 export const where = distributed(named("where"), () => {
-	console.log("asked");
+	fs.writeFileSync("asked.txt", "asked");
+	console.log(fs.readFileSync("asked.txt", "utf8"));
 	return isMainThread ? "main" : "thread";
 });
 export const echo = distributed(named("echo"), (value) => value);

@@ -37,7 +37,8 @@ function isTopLevel(site: NodeJS.CallSite): boolean {
 	if (site.getFunctionName()) return false;
 	// Bun has no enclosing positions, but it prints every function with a name, at least `<anonymous>`.
 	if (platform.isBun) return FILE.test(String(site));
-	return site.getEnclosingLineNumber() === 1 && site.getEnclosingColumnNumber() === 1;
+	// Deno has none either, and no other sign of a top level.
+	return site.getEnclosingLineNumber?.() === 1 && site.getEnclosingColumnNumber() === 1;
 }
 
 const isOfSkein = (place: string): boolean => place.startsWith(SKEIN.href) || place.startsWith(fileURLToPath(SKEIN));
