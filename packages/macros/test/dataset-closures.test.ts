@@ -50,6 +50,7 @@ it("captures what was computed from a run, so that threads do not repeat it", ()
 
 it.each([
 	"const v = randomUUID()",
+	"const v = randomUUIDv7()",
 	"const sizes = await spawnMap(f, []); const v = sum(sizes)",
 	"const v = await Promise.all([1].map((n) => spawnFn(f, n)))",
 	"const v = await actorOf(Cart, 'a').add(1)",
@@ -77,6 +78,8 @@ it.each([
 it.each([
 	"const v = Math.random(); const f = (x) => f(x + v); read('a').map((x) => f(x))",
 	"import { distributed } from 'skein'; const v = Date.now(); const f = distributed(() => v); read('a').map(f)",
+	"const v = mkstempSync('rows'); read('a').map((x) => writeSync(v.fd, x))",
+	"const v = await mkdtempDisposable('out'); read('a').map(() => v.path)",
 	"const v = createHasher(randomUUID()); read('a').map((x) => v.hash(x))",
 	"const v = []; function f(x) { v.push(x); } read('a').map((x) => f(x)); print(v)",
 	"let v = 0; read('a').map(() => v++)",

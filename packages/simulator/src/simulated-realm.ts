@@ -174,6 +174,8 @@ export function simulateRealm(find: FindMachine): () => void {
 	swap(Math, "random", ({ random }) => random.next());
 	for (const key of ["randomUUID", "getRandomValues"] as const) swap(globalThis.crypto, key, simulatedRandomness[key]);
 	for (const key of ["randomUUID", "randomBytes", "randomInt"] as const) swap(crypto, key, simulatedRandomness[key]);
+	// Bun and Deno may lack it.
+	if ("randomUUIDv7" in crypto) swap(crypto, "randomUUIDv7", simulatedRandomness.randomUUIDv7);
 	for (const key of ["postMessage", "close"] as const) {
 		const real = MessagePort.prototype[key];
 		patch(MessagePort.prototype, key, function (this: MessagePort, ...args: unknown[]): unknown {
@@ -221,6 +223,11 @@ const simulatedRandomness = {
 		bytes[6] = (bytes[6]! & 0x0f) | 0x40;
 		bytes[8] = (bytes[8]! & 0x3f) | 0x80;
 		return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+	},
+
+	randomUUIDv7(machine: Machine): string {
+		const time = Math.floor(machine.date()).toString(16).padStart(12, "0");
+		return `${time.slice(0, 8)}-${time.slice(8)}-7${simulatedRandomness.randomUUID(machine).slice(15)}`;
 	},
 
 	getRandomValues<T extends ArrayBufferView>(machine: Machine, values: T): T {

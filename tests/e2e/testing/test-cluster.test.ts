@@ -1,4 +1,5 @@
 // Tests the cluster in one process that users get from `skein/testing`.
+import { randomUUIDv7 } from "node:crypto";
 import { currentTask, distributed, place, spawnFn } from "skein";
 import { createTestCluster, type TestCluster } from "skein/testing";
 import { expect, it } from "vitest";
@@ -51,6 +52,19 @@ it("has the same order of events from the same seed, and another one from anothe
 	expect(first).toContain("lost");
 	expect(await story(7)).toEqual(first);
 	expect(await story(8)).not.toEqual(first);
+});
+
+const createId = distributed(() => [randomUUIDv7(), Date.now()] as const);
+
+it("makes a UUID of version 7 from the seed and the simulated time", async () => {
+	const draw = async () => {
+		await using cluster = createTestCluster({ nodes: 1, seed: 7 });
+		return await cluster.program.spawnFn(createId);
+	};
+	const [id, now] = await draw();
+	expect(id).toMatch(/^\w{8}-\w{4}-7\w{3}-[89ab]\w{3}-\w{12}$/);
+	expect(Number.parseInt(id.slice(0, 13).replace("-", ""), 16)).toBe(now);
+	expect((await draw())[0].slice(13)).toBe(id.slice(13));
 });
 
 it("loses what ran on a killed node, and retries it elsewhere if that is allowed", async () => {

@@ -16,7 +16,9 @@ export interface VaryingConstant {
 /** A thread that awaits a call while it loads a module can hang. So such a value is captured, whatever it is. */
 export const SPAWNED = "a spawned call";
 
-const RANDOM = /^(?:random(?:UUID|Bytes|Int)|getRandomValues|mkdtemp(?:Sync)?|nanoid|uuid(?:v[47])?|ulid)$/;
+const RANDOM = /^(?:random(?:UUID(?:v7)?|Bytes|Int)|getRandomValues|mkdtemp(?:Sync)?|nanoid|uuid(?:v[47])?|ulid)$/;
+/** These return a random path together with a descriptor or a method, so their result is not plain data. */
+const TEMPORARY = /^(?:mkstemp|mkdtempDisposable)(?:Sync)?$/;
 const DATA_GLOBAL = /^(?:Array|BigInt|Boolean|Buffer|Date|JSON|Map|Math|Number|Object|Set|String|Uint8Array)$/;
 const DATA_FUNCTION = /^(?:readFile(?:Sync)?|text|json|join|tmpdir|parse(?:Int|Float))$/;
 
@@ -68,7 +70,7 @@ function sourceOf({ callee, arguments: [first] }: CallExpression): string | unde
 	const { root, name = "" } = calledMember(callee) ?? {};
 	if (/^spawn(?:Fn|Blocking|Map)$/.test(name) || (root === "actorOf" && name !== root)) return SPAWNED;
 	if (first?.type === "Literal" && name === "query" && /^\s*insert\b/i.test(String(first.value))) return "an INSERT";
-	if (RANDOM.test(name) || (root === "Math" && name === "random")) return "random numbers";
+	if (RANDOM.test(name) || TEMPORARY.test(name) || (root === "Math" && name === "random")) return "random numbers";
 	if (first === undefined) return root === "Date" && /^(?:Date|now)$/.test(name) ? "the clock" : undefined;
 	if (first.type === "Literal")
 		return name.startsWith("readFile") && (first.value === 0 || first.value === "/dev/stdin") ? "stdin" : undefined;
