@@ -15,7 +15,7 @@ export async function buildExecutable(
 	packages: readonly string[] = [],
 ): Promise<string> {
 	using project = userProject(files);
-	for (const name of ["postject", ...packages]) {
+	for (const name of packages) {
 		const link = join(project.folder, "node_modules", name);
 		mkdirSync(dirname(link), { recursive: true });
 		symlinkSync(dirname(createRequire(import.meta.url).resolve(`${name}/package.json`)), link);

@@ -18,6 +18,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { buildExecutable } from "../../support/build-executable.js";
 import { runCommand } from "../../support/run-command.js";
+import { CLI } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
 
 const FILES = {
@@ -144,11 +145,11 @@ it("an executable removes the files of builds that are no longer used (X4)", asy
 });
 
 it("a cancelled build leaves no files", async () => {
-	using project = userProject({ "app.ts": "" });
-	const injector = join(project.folder, "node_modules/postject/dist");
-	mkdirSync(injector, { recursive: true });
-	writeFileSync(join(injector, "cli.js"), "process.kill(process.ppid); process.stdin.resume();");
-	expect(await project.skein("build", "--executable", "app.ts", "--out", "out/tool")).toMatchObject({ code: 143 });
+	const cancel = `require("node:diagnostics_channel").subscribe("child_process", ({ process: child }) =>
+	child.on("spawn", () => child.spawnargs.includes("--build-sea") && process.kill(process.pid)));`;
+	using project = userProject({ "app.ts": "", "cancel.cjs": cancel });
+	const build = [CLI, "build", "--executable", "app.ts", "--out", "out/tool"];
+	expect(await project.node("--require", "./cancel.cjs", ...build)).toMatchObject({ code: 143 });
 	expect(readdirSync(join(project.folder, "out"))).toEqual([]);
 });
 

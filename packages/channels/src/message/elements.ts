@@ -1,5 +1,4 @@
 /** Messages hold numbers of these types. This file also checks the types, shapes and counts that users give. */
-import { getFloat16, setFloat16 } from "@petamoriken/float16";
 import { SkeinError } from "@skein/kernel";
 
 export const elements = {
@@ -42,17 +41,23 @@ export type NumbersOf<E extends ElementType> = E extends "f16" ? Float32Array<Ar
 export type NumberOf<E extends ElementType> = E extends "i64" | "u64" ? bigint : number;
 
 /** The public type of f16 data is that of its raw bits, not `Float16Array`. */
-const word = new DataView(new ArrayBuffer(2));
+const word = new DataView(new ArrayBuffer(4));
 
 /** Rounds to the nearest f16. */
 export function toHalf(value: number): number {
-	setFloat16(word, 0, value);
-	return word.getUint16(0);
+	if (!Number.isNaN(value)) {
+		word.setFloat16(0, value);
+		return word.getUint16(0);
+	}
+	// `setFloat16` would drop the payload of a NaN.
+	word.setFloat32(0, value);
+	const bits = word.getUint32(0);
+	return ((bits >>> 16) & 0xfc00) | ((bits >>> 13) & 0x3ff);
 }
 
 export function fromHalf(bits: number): number {
 	word.setUint16(0, bits);
-	return getFloat16(word, 0);
+	return word.getFloat16(0);
 }
 
 interface Numbers<E extends ElementType> {

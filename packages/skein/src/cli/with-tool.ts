@@ -1,6 +1,6 @@
 /**
- * Runs a command that needs a build tool. Servers do without these, so they are not installed with Skein: the first such command
- * installs its tool. The compiler goes inside the installed Skein, where the next `npm install` removes it again.
+ * Runs a command that needs the compiler. Servers do without it, so it is not installed with Skein: the first such command
+ * installs it. It goes inside the installed Skein, where the next `npm install` removes it again.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -19,21 +19,21 @@ export async function withTypes(command: () => Promise<number>): Promise<number>
 		return await withCompiler(command);
 	} catch (error) {
 		if (!isSkeinError(error, "SKEIN_MACRO_COMPILER") || existsSync(join(HERE, "node_modules"))) throw error;
-		if (!installTool(COMPILER, "read types", HERE)) throw error;
+		if (!installCompiler()) throw error;
 		// This process remembers that there was no such package.
 		const { status } = spawnSync(process.execPath, process.argv.slice(1), { stdio: "inherit" });
 		return status ?? 1;
 	}
 }
 
-/** Returns false if npm fails. It removes other packages from the `node_modules` in `directory`. */
-export function installTool(tool: string, purpose: string, directory: string): boolean {
+/** Returns false if npm fails. It removes other packages from the `node_modules` in `HERE`. */
+function installCompiler(): boolean {
 	printError(
-		`skein: installing ${tool.split("@")[0]}, which is needed to ${purpose}. Your lock file should name it: \`npm install --save-dev ${tool}\``,
+		`skein: installing ${COMPILER.split("@")[0]}, which is needed to read types. Your lock file should name it: \`npm install --save-dev ${COMPILER}\``,
 	);
 	const options = ["--no-save", "--no-package-lock", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
-	const { status } = spawnSync("npm", ["install", "--prefix", ".", ...options, tool], {
-		cwd: directory,
+	const { status } = spawnSync("npm", ["install", "--prefix", ".", ...options, COMPILER], {
+		cwd: HERE,
 		stdio: ["ignore", "ignore", "inherit"],
 		shell: platform.isWindows,
 	});

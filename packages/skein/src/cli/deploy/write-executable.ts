@@ -11,22 +11,15 @@ import { stripVTControlCharacters } from "node:util";
 import { crc32, gzipSync } from "node:zlib";
 import { errorMessage, platform } from "@skein/kernel";
 import { knownFunctions, warnOfSkippedStatements } from "@skein/macros";
-import { findPackage } from "@skein/macros/deploy";
 import { UsageError } from "../parse-flags.js";
 import { onStopSignal } from "../stop-requested.js";
 import { print, printError } from "../terminal.js";
-import { installTool } from "../with-tool.js";
 import type { ArchiveIndex } from "./archive-index.js";
 import { type Deployment, type DeploymentOptions, planDeployment, reportContents } from "./plan-deployment.js";
 
-/** The tool that Node.js documents for this. */
-const INJECTOR = "postject@1.0.0-alpha.6";
-const BLOB = "blob";
-const FUSE = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
+const OUTPUT = "executable";
 /** What Node.js itself needs, and so every machine must have. */
 const SYSTEM_LIBRARY = /^(?:lib(?:c|m|dl|rt|util|resolv|pthread|gcc_s|stdc\+\+|atomic)\.|ld-|\/)/;
-const TOO_LARGE =
-	"postject, which adds the program to the executable, aborted, as it does if the program is too large for its memory; ship large data files separately, or use --standalone";
 const TOOL_TIMEOUT_MS = 900_000;
 
 export async function writeExecutable(options: DeploymentOptions): Promise<number> {
@@ -88,29 +81,18 @@ async function write(plan: Deployment, out: string, signal: AbortSignal): Promis
 	fs.mkdirSync(dirname(out), { recursive: true });
 	const work = fs.mkdtempSync(join(dirname(out), ".skein-build-"));
 	try {
-		const injector = findInjector(work);
 		const { index, contents } = archive(plan);
-		const file = join(work, "executable");
-		fs.copyFileSync(process.execPath, file);
+		const file = join(work, OUTPUT);
+		await runNode(work, ["--build-sea", writeInputs(work, index, contents)], signal);
 		fs.chmodSync(file, 0o755);
-		await runNode(work, ["--experimental-sea-config", writeInputs(work, index, contents)], signal);
-		await runNode(work, [injector, file, "NODE_SEA_BLOB", BLOB, "--sentinel-fuse", FUSE], signal);
 		fs.renameSync(file, out);
 	} catch (cause) {
-		if (errorMessage(cause).includes("Aborted(")) throw new Error(TOO_LARGE, { cause });
-		// The tools do not say why they could not write.
+		// Node.js may not say why it could not write.
 		const { blocks, bavail } = fs.statfsSync(work);
 		throw blocks > 0 && bavail === 0 ? new Error("the disk is full", { cause }) : cause;
 	} finally {
 		fs.rmSync(work, { recursive: true, force: true });
 	}
-}
-
-function findInjector(work: string): string {
-	const installed = findPackage("postject", process.cwd());
-	if (installed === undefined && !installTool(INJECTOR, "write executables", work))
-		throw new Error("postject could not be installed");
-	return join(installed ?? join(work, "node_modules/postject"), "dist/cli.js");
 }
 
 function archive({ placeOf, ...plan }: Deployment): { index: ArchiveIndex; contents: Buffer } {
@@ -148,7 +130,7 @@ function archive({ placeOf, ...plan }: Deployment): { index: ArchiveIndex; conte
 /** Returns the name of the configuration. */
 function writeInputs(work: string, index: ArchiveIndex, contents: Buffer): string {
 	const assets = { index: "index", contents: "contents" };
-	const config = { main: "start.cjs", output: BLOB, disableExperimentalSEAWarning: true, assets };
+	const config = { main: "start.cjs", output: OUTPUT, disableExperimentalSEAWarning: true, assets };
 	fs.copyFileSync(new URL("./start-executable.cjs", import.meta.url), join(work, config.main));
 	fs.writeFileSync(join(work, assets.index), JSON.stringify(index));
 	fs.writeFileSync(join(work, assets.contents), contents);
@@ -156,7 +138,7 @@ function writeInputs(work: string, index: ArchiveIndex, contents: Buffer): strin
 	return "sea.json";
 }
 
-/** The output is shown only after a failure, because postject prints warnings for every valid Node.js. */
+/** The output is shown only after a failure. */
 async function runNode(cwd: string, args: readonly string[], signal: AbortSignal): Promise<void> {
 	const child = spawn(process.execPath, args, { cwd, signal, killSignal: "SIGKILL", timeout: TOOL_TIMEOUT_MS });
 	let output = "";
