@@ -143,9 +143,7 @@ function isAllowed(allow: readonly string[], file: string): boolean {
 const comparable = (path: string): string => (platform.isWindows ? pathKey(path) : path);
 
 function matches(pattern: string, text: string): boolean {
-	const parts = comparable(pattern)
-		.split("*")
-		.map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
+	const parts = comparable(pattern).split("*").map(RegExp.escape);
 	return new RegExp(`^${parts.join("[^/]*")}${platform.isWindows ? "(?:\\.exe)?" : ""}$`, "s").test(comparable(text));
 }
 
