@@ -49,7 +49,7 @@ const FAILED: Readonly<Record<string, string>> = {
 	ERR_SSL_WRONG_VERSION_NUMBER:
 		"it does not use TLS, but this node has certificates. Give both certificates from the same CA",
 	ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE: SECRETIVE,
-	// Node 24 has this code.
+	// From OpenSSL 3.2 on. A Node.js that uses the system's library may have an older one.
 	"ERR_SSL_SSL/TLS_ALERT_HANDSHAKE_FAILURE": SECRETIVE,
 };
 

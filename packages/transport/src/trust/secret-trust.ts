@@ -68,7 +68,8 @@ const FAILED: Readonly<Record<string, string>> = {
 	ERR_SSL_SSLV3_ALERT_ILLEGAL_PARAMETER: ANOTHER,
 	ERR_SSL_TLSV1_ALERT_DECRYPT_ERROR: ANOTHER,
 	ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE: ANOTHER,
-	// Node 24 has this code.
+	// From OpenSSL 3.2 on. A Node.js that uses the system's library may have an older one.
+	"ERR_SSL_SSL/TLS_ALERT_ILLEGAL_PARAMETER": ANOTHER,
 	"ERR_SSL_SSL/TLS_ALERT_HANDSHAKE_FAILURE": ANOTHER,
 };
 
