@@ -54,9 +54,8 @@ const taken = new Map();
 const PASSIVE = /[\\/](?:packages[\\/](?:scheduler|transport|pool|settings)[\\/]dist|@bufbuild)[\\/]/;
 
 /**
- * Nearly every module with functions loads these two. If it is CommonJS, it must find them linked: Node 20 ends the whole process
- * if a thread is ended while `require` links an ES module, and a short program ends its threads at any moment. Later versions are
- * not known to be free of this.
+ * Nearly every module with functions loads these two. If it is CommonJS, it must find them linked: Node.js may abort the process
+ * if a thread is ended while `require` links an ES module, and a short program ends its threads at any moment.
  */
 const AT_THREAD_START = 'import "../index.js";\nimport "../register-function.js";';
 

@@ -25,7 +25,7 @@ it("a thread imports seven files of Skein to run its first task", async () => {
 	]);
 });
 
-// Node 20 ends the process if a thread is ended while `require` links an ES module.
+// Node.js may abort the process if a thread is ended while `require` links an ES module.
 it("a thread has what CommonJS modules with functions require before it loads one", async () => {
 	const program = fileURLToPath(new URL("./fixtures/required-in-thread.cjs", import.meta.url));
 	const { stdout, stderr } = await runCommand(process.execPath, [program]);

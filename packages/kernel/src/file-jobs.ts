@@ -1,5 +1,5 @@
 /**
- * Counts the calls of `readFile`, `writeFile` and `appendFile` in flight in this thread. Node does each in one job, which
+ * Counts the calls of `readFile`, `writeFile`, `appendFile` and `cp` in flight in this thread. Node does each in one job, which
  * `process.getActiveResourcesInfo()` leaves out.
  */
 import { platform } from "./platform.js";

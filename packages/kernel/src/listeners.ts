@@ -5,7 +5,7 @@
 import { type EventEmitter, setMaxListeners } from "node:events";
 import { platform } from "./platform.js";
 
-/** Calls `listener` when the signal fires. Remove it with `removeEventListener`. As in Node 24, the signal has no limit. */
+/** Calls `listener` when the signal fires. Remove it with `removeEventListener`. The signal loses its limit, which Bun sets by default. */
 export function listenForAbort(signal: AbortSignal | undefined, listener: () => void): void {
 	if (signal instanceof EventTarget) setMaxListeners(0, signal);
 	signal?.addEventListener("abort", listener, { once: true });

@@ -16,7 +16,7 @@ export const realClock: Clock = {
 	now,
 	schedule(milliseconds, callback) {
 		if (milliseconds > MAX_TIMER_MS) return scheduleInParts(milliseconds, callback);
-		// Node.js 24 warns of a negative delay, which a deadline that has passed gives.
+		// Node.js warns of a negative delay, which a deadline that has passed gives.
 		const timer = setTimeout(callback, Math.max(0, milliseconds));
 		timer.unref();
 		return { cancel: () => clearTimeout(timer) };

@@ -1,7 +1,7 @@
 import type { Readable } from "node:stream";
 
 /**
- * Yields the lines of a stream, without their `\n`. Use it for JSON lines: the `readline` of Node 24 also ends a line at
+ * Yields the lines of a stream, without their `\n`. Use it for JSON lines: `readline` also ends a line at
  * U+2028 and U+2029, which JSON does not escape.
  */
 export async function* splitLines(input: Readable, encoding: BufferEncoding = "utf8"): AsyncIterable<string> {

@@ -26,7 +26,7 @@ it("a process exits quietly although its thread never stops calling SQLite", () 
 	// The condition is optimized away, so the statements take little memory.
 	const thread = `const sql = "SELECT 1 WHERE 0 AND 1 IN (" + "1,".repeat(20000) + "1)";
 parentPort.postMessage("open");
-// Node 24 notices the termination at once only when it enters a JavaScript function.
+// Node.js notices the termination at once only when it enters a JavaScript function.
 const prepare = () => database.prepare(sql);
 for (;;) prepare();`;
 	expect(run(thread, "process.exit(7);")).toMatchObject({ status: 7, stderr: "" });

@@ -1,6 +1,7 @@
 /**
- * Keeps a thread from being terminated while it links an ES module for `require()`. Node.js would abort the whole process
- * with "FATAL ERROR: v8::Module::IsGraphAsync". Both sides of a channel share one word for this.
+ * Keeps a thread from being terminated while it links an ES module for `require()`. Node.js may abort the whole process
+ * with "FATAL ERROR: v8::Module::IsGraphAsync". That is rare, and no release is known to have fixed it.
+ * Both sides of a channel share one word for this.
  *
  * G1  after the host has set STOP, the thread neither enters nor leaves a `require()` that may load an ES module. It
  *     waits there, which is a safe place, until it is terminated.

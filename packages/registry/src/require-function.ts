@@ -63,7 +63,7 @@ export function useNameFinder(finder: NameFinder, load?: () => Promise<void>): v
 
 /**
  * Loads what `nameFunctions` needs, for callers that can await it. If a thread is stopped while it loads modules with `require`,
- * Node 20 may end the whole process, and later versions are not known to be free of this.
+ * Node.js may abort the whole process.
  */
 export async function prepareNames(): Promise<void> {
 	if (listUnnamed().length > 0) await prepare?.();

@@ -135,7 +135,7 @@ describe("steps", () => {
 	it("share a signal without a warning about listeners", async () => {
 		using warn = vi.spyOn(process, "emitWarning");
 		const signal = new AbortController().signal;
-		// Node 24 has no limit by default, and Node 20 this one.
+		// Node.js has no limit by default, and Bun this one.
 		setMaxListeners(10, signal);
 		const counts = await Promise.all(range(12).map((n) => fromItems(range(n)).count({ signal })));
 		expect([counts, warn.mock.calls]).toEqual([range(12), []]);

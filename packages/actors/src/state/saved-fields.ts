@@ -269,7 +269,7 @@ export class SavedFields {
 				try {
 					await outliveReader(next);
 				} finally {
-					// Before Node 24, a promise keeps its task alive.
+					// With `--no-async-context-frame`, a promise keeps its task alive.
 					if (this.#cell.writes === written) this.#cell.writes = undefined;
 				}
 			};

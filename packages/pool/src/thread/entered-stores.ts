@@ -16,7 +16,7 @@ let outsideTasks: ReturnType<typeof AsyncLocalStorage.snapshot>;
 /** Call this once in a worker thread, before its first task. */
 export function watchEnteredStores(): void {
 	outsideTasks = AsyncLocalStorage.snapshot();
-	// From Node 24 on, `run` calls `enterWith`.
+	// `run` calls `enterWith`, and the store of tasks needs no reset.
 	currentTaskStore.enterWith = enterWith;
 	AsyncLocalStorage.prototype.enterWith = function (value) {
 		enteredStores.add(this);

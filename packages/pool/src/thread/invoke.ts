@@ -59,8 +59,8 @@ function alone(args: unknown[]): unknown[] | Promise<unknown[]> {
 }
 
 /**
- * Returns `invoke` inside the task's context. From Node 24 on, `run` copies a `Map` on the way in and again on the way out. To enter a
- * scope instead saves most of that. With the older implementation, the task would remain in that scope.
+ * Returns `invoke` inside the task's context. `run` copies a `Map` on the way in and again on the way out. To enter a scope instead
+ * saves most of that. With `--no-async-context-frame`, the task would remain in that scope.
  * @param isFromHere true if every task may start from the async context that is current now
  */
 export function createInvoker(isFromHere: boolean): typeof invoke {

@@ -1,9 +1,8 @@
 /**
  * The CommonJS module that piscina loads into a thread. It imports the real module of the thread.
  *
- * Piscina tries `require` first. Under Node 20 an ES module must not be loaded that way: if a thread is terminated
- * while it loads a required ES module, the whole process ends with "FATAL ERROR: v8::Module::IsGraphAsync".
- * Later versions are not known to be free of this.
+ * Piscina tries `require` first. An ES module must not be loaded that way: if a thread is terminated meanwhile,
+ * Node.js may abort the whole process (`require-guard.ts`).
  */
 
 const { workerData } = require("node:worker_threads") as typeof import("node:worker_threads");
