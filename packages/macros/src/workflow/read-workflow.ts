@@ -197,11 +197,13 @@ const isConsole = (callee: Expression): boolean =>
 
 function namesOf(first: Node | undefined, before: string): Pick<WorkflowAsk, "names" | "name"> {
 	if (first?.type === "Literal" && typeof first.value === "string")
-		return { names: new RegExp(`^${RegExp.escape(before + first.value)}$`), name: before + first.value };
+		return { names: new RegExp(`^${escaped(before + first.value)}$`), name: before + first.value };
 	if (first?.type !== "TemplateLiteral") return { names: /^/, name: undefined };
-	const parts = first.quasis.map(({ value }) => RegExp.escape(value.cooked ?? ""));
-	return { names: new RegExp(`^${RegExp.escape(before)}${parts.join("[^]*")}$`), name: undefined };
+	const parts = first.quasis.map(({ value }) => escaped(value.cooked ?? ""));
+	return { names: new RegExp(`^${escaped(before)}${parts.join("[^]*")}$`), name: undefined };
 }
+
+const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/-]/g, "\\$&");
 
 /** The nodes from the module to the one at this position, which is the last one. */
 function pathTo(program: SyntaxNode, { start, end }: Span): SyntaxNode[] {
