@@ -15,6 +15,8 @@ export type ActorHead =
 	| readonly ["release"]
 	/** Asks for the `CallLimits` of the class on this node. Nodes of 0.3.0 respond with undefined. */
 	| readonly ["limits"]
+	/** Settles when `onStart` of the actor has finished, with its error if it fails. Nodes of 0.3.0 have no `onStart`, and respond at once. */
+	| readonly ["started", actor: string]
 	/** Opens a session. The call lasts as long as a home has actors in the thread, and streams their exits to the home. */
 	| readonly ["stay", session: string, home: string, key: number, queuedTells?: SharedArrayBuffer]
 	/** Creates an actor that belongs to that session. */

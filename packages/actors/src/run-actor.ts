@@ -28,7 +28,7 @@ import { callLimits } from "./message-limits.js";
 import { abandonTells, flushTells } from "./pending-tells.js";
 import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
 import { afterRefusals, confirmEnd, fenceSender, inheritFences, isFenced, liftFence } from "./sender-fences.js";
-import { construct, runStartHooks } from "./start-hooks.js";
+import { construct, runStartHooks, whenStarted } from "./start-hooks.js";
 import { MisreadState } from "./state/loaded-record.js";
 import { fieldsOf } from "./state/saved-fields.js";
 import { reportEarlyFailure, reportLateFailure } from "./tell-failures.js";
@@ -70,6 +70,8 @@ function handleRequest(
 			return releaseOf(of);
 		case "limits":
 			return callLimits(of) ?? {};
+		case "started":
+			return whenStarted(task, head[1]);
 		case "make":
 			return make(of, task, head, args);
 		case "makeAll":

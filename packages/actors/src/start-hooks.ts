@@ -9,8 +9,10 @@
  */
 import { SkeinError, untilAborted, wait } from "@skein/kernel";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
+import { actorGone } from "./actor-call.js";
 import { type ActorCell, ActorTurn } from "./actor-cell.js";
 import { describeActor } from "./cell-errors.js";
+import { cellsOn } from "./describe-cells.js";
 import { runHook } from "./hook-limits.js";
 import { identityOf } from "./identity/identity.js";
 import { classLimits } from "./message-limits.js";
@@ -74,6 +76,13 @@ export async function runStartHooks(cell: ActorCell, task: RunningTask, hooks: r
 	if (isCall && task.isOver) cell.end({ reason: "lost" });
 	if (cell.outcome === undefined) return cell.started(cell.generation);
 	throw cell.outcome.error ?? new SkeinError("SKEIN_ACTOR_GONE", `the actor ${cell.name} ended while it was starting`);
+}
+
+/** Waits for `onStart` as a reentrant method does, and runs nothing. */
+export function whenStarted(task: RunningTask, id: string): unknown {
+	const cell = cellsOn(task).get(id);
+	if (cell === undefined) throw actorGone(id);
+	return cell.beside(new ActorTurn(cell, task), () => undefined, []);
 }
 
 /** Returns true if a keyed actor ends itself while it starts. Its activation then fails. */

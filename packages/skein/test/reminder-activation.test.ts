@@ -2,6 +2,7 @@
 import { expect, it, vi } from "vitest";
 import { actor, actorOf, currentActor, stopActor } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
+import { sleep } from "./virtual-sleep.js";
 
 let broken: string | undefined;
 let rings = 0;
@@ -13,7 +14,10 @@ function failIn(part: string): void {
 class Alarm {
 	constructor() {
 		failIn("the constructor");
-		currentActor().onStart(async () => failIn("onStart"));
+		currentActor().onStart(async () => {
+			if (broken === "a slow onStart") await sleep(60_000);
+			failIn("onStart");
+		});
 	}
 	async set(): Promise<void> {
 		await currentActor<Alarm>().remind("ring", "1m");
@@ -26,10 +30,11 @@ class Alarm {
 actor(Alarm, { id: "activation/Alarm", module: import.meta.url });
 
 it.for([
-	["the constructor", 1],
-	["onStart", 0],
-	["the method", 0],
-] as const)("after %s has failed for 7 hours, a reminder fires %i times", async ([part, expected]) => {
+	["the constructor", 1, "the constructor is broken"],
+	["onStart", 1, "onStart is broken"],
+	["a slow onStart", 1, "30000 ms"],
+	["the method", 0, "the method is broken"],
+] as const)("after %s has failed for 7 hours, a reminder fires %i times", async ([part, expected, reason]) => {
 	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 	using _ = vi.spyOn(console, "error").mockReturnValue();
 	await using cluster = createTestCluster({ nodes: 1 });
@@ -40,7 +45,7 @@ it.for([
 	});
 	broken = part;
 	await cluster.advance("7h");
-	expect(warn.mock.calls.join()).toContain(`${part} is broken`);
+	expect(warn.mock.calls.join()).toContain(reason);
 	broken = undefined;
 	await cluster.advance("30m");
 	expect(rings).toBe(expected);

@@ -1,6 +1,6 @@
 /**
  * Calls the method of a reminder that is due, and decides what is stored afterwards. A method that throws is retried with exponential backoff.
- * If it was not reached, its actor cannot be created, or a shutdown has interrupted it, it is retried forever.
+ * If it was not reached, its actor cannot start, or a shutdown has interrupted it, it is retried forever.
  */
 import { existsSync } from "node:fs";
 import { posix, sep } from "node:path";
@@ -23,8 +23,8 @@ export const RETRY_DELAY_MS = 5_000;
 /** The delay after the first error of a method. It is four times as long after each further one: 6 hours together. */
 const INITIAL_BACKOFF_MS = 1_000;
 const MAX_FAILURES = 8;
-/** Further failures to create the actor use up no retry, and the delay stays at 17 minutes. */
-const MAX_COUNTED_CREATIONS = 5;
+/** Further failures to start the actor use up no retry, and the delay stays at 17 minutes. */
+const MAX_COUNTED_STARTS = 5;
 /** Actors are out of reach for a moment in each restart, so a warning comes only after this time. */
 const MISSED_WARNING_MS = 60_000;
 
@@ -72,6 +72,8 @@ export class ReminderDelivery {
 			const actor = await this.#findActor(reminder);
 			const { limits } = actor;
 			reminder = { ...reminder, limits };
+			// The error or the timeout of a call does not say whether its method has started.
+			if (failures >= MAX_COUNTED_STARTS) await actor.calls.spawnFn(actor.entry, ["started", id]);
 			const calls = limits?.reentrant?.includes(method) === true ? actor.others : actor.calls;
 			const head = ["call", id, method, chainOfReminder(reminder.number)] as const;
 			call = calls.spawnFn(actor.entryOf(method), head, ...(decodeState(args) as unknown[]));
@@ -83,8 +85,8 @@ export class ReminderDelivery {
 				this.#noteMiss(entry, error);
 				return postponed(reminder, RETRY_DELAY_MS, failures);
 			}
-			// Without a node, the actor could not be created.
-			const counted = call?.node === undefined ? Math.min(failures, MAX_COUNTED_CREATIONS) : failures;
+			// Without a node, the actor could not start.
+			const counted = call?.node === undefined ? Math.min(failures, MAX_COUNTED_STARTS) : failures;
 			const retry =
 				counted < MAX_FAILURES ? postponed(reminder, INITIAL_BACKOFF_MS * 4 ** counted, counted + 1) : undefined;
 			const regular = repeated(reminder);
