@@ -9,14 +9,18 @@ import { isDeepStrictEqual } from "node:util";
 import { errorMessage, findExecutable, isSkeinError, realDate, SkeinError } from "@skein/kernel";
 import { findFunctionById, type RegisteredFunction } from "@skein/registry";
 import type { JoinHandle, Runtime } from "@skein/runtime";
+import type { CallAddress } from "@skein/runtime/seam";
 import { learnClass } from "../actor-call.js";
+import type { RemoteOptions } from "../actor-refs.js";
+import type { ActorAddress } from "../home-actor.js";
 import { IdentityActor } from "../identity/actor-of.js";
 import { identityOf } from "../identity/identity.js";
 import type { CallLimits } from "../message-limits.js";
 import { decodeState } from "../state/state-record.js";
 import { nextDue } from "./next-due.js";
 import type { StoredReminder } from "./reminder-record.js";
-import { chainOfReminder, isWithdrawn } from "./withdrawn-reminders.js";
+import type { StoredReminders } from "./stored-reminders.js";
+import { chainOfReminder, isWithdrawn, withdrawnError } from "./withdrawn-reminders.js";
 
 /** Milliseconds until the next attempt if the store or the actor was not reached. */
 export const RETRY_DELAY_MS = 5_000;
@@ -44,17 +48,35 @@ const wasInterrupted = (call: JoinHandle<unknown> | undefined, error: unknown): 
 const lacksMethod = (error: unknown, entry: string, method: string): boolean =>
 	isSkeinError(error, "SKEIN_ACTOR_METHOD") && error.details.class === entry && error.details.method === method;
 
+/** A reference that sends its calls to an activation only if `check` resolves after that was located. */
+class CheckedActor extends IdentityActor {
+	readonly #check: () => Promise<void>;
+
+	constructor(options: RemoteOptions, check: () => Promise<void>) {
+		super(options);
+		this.#check = check;
+	}
+
+	override async find(left: CallAddress, error: unknown): Promise<ActorAddress> {
+		const found = await super.find(left, error);
+		await this.#check();
+		return found;
+	}
+}
+
 export class ReminderDelivery {
 	/** `lateSeconds` is the sum of the times by which attempts started after they were due. */
 	readonly counts = { attempts: 0, failures: 0, lateSeconds: 0 };
 	readonly #runtime: Runtime;
+	readonly #stored: StoredReminders;
 	/** The classes and methods that were reported as missing. */
 	readonly #missing = new Set<string>();
 	/** By class, the first and the last of the attempts in a row that have not reached an actor. */
 	readonly #misses = new Map<string, { readonly first: number; readonly last: number }>();
 
-	constructor(runtime: Runtime) {
+	constructor(runtime: Runtime, stored: StoredReminders) {
 		this.#runtime = runtime;
+		this.#stored = stored;
 	}
 
 	/**
@@ -69,7 +91,7 @@ export class ReminderDelivery {
 		this.counts.lateSeconds += Math.max(0, realDate() - due) / 1_000;
 		let call: JoinHandle<unknown> | undefined;
 		try {
-			const actor = await this.#findActor(reminder);
+			const actor = await this.#findActor(reminder, () => this.#refuseIfWithdrawn(stored, isStored));
 			const { limits } = actor;
 			reminder = { ...reminder, limits };
 			// The error or the timeout of a call does not say whether its method has started.
@@ -104,15 +126,24 @@ export class ReminderDelivery {
 		return repeated(reminder);
 	}
 
+	/** If the store cannot be read, the call is made, because a reminder comes at least once. */
+	async #refuseIfWithdrawn({ actor, method, number }: StoredReminder, isStored: () => Promise<boolean>): Promise<void> {
+		if (await isStored()) return;
+		const keepsCall = (one: StoredReminder): boolean => one.method === method && one.withdraws !== true;
+		const now = await this.#stored.list(actor).catch(() => undefined);
+		if (now?.some(keepsCall) === false) throw withdrawnError(number);
+	}
+
 	/** A repeating reminder outlives the release that set it, so it asks for the current limits. Only threads load the class. */
-	async #findActor({ actor: id, module, limits, repeat }: StoredReminder): Promise<IdentityActor> {
+	async #findActor(reminder: StoredReminder, check: () => Promise<void>): Promise<IdentityActor> {
+		const { actor: id, module, limits, repeat } = reminder;
 		const { fn } = this.#findClass(identityOf(id)!.entry, module);
 		const options = { id, entry: fn, streams: [], limits, by: this.#runtime.place() };
-		const actor = new IdentityActor(options);
+		const actor = new CheckedActor(options, check);
 		if (repeat === undefined) return actor;
 		const current = (await actor.calls.spawnFn(actor.entry, ["limits"])) as CallLimits | undefined;
 		if (current === undefined || isDeepStrictEqual(current, limits ?? {})) return actor;
-		return new IdentityActor({ ...options, limits: current });
+		return new CheckedActor({ ...options, limits: current }, check);
 	}
 
 	/** A class is learned only once, so it must not be learned from a file that does not exist. */

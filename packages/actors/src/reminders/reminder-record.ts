@@ -32,6 +32,8 @@ export interface StoredReminder {
 	readonly limits?: CallLimits | undefined;
 	/** The cluster that set it, unless that is the one to which the store belongs. */
 	readonly cluster?: string | undefined;
+	/** Set if a call of the reminder that this one has replaced must not run any more. */
+	readonly withdraws?: true | undefined;
 	/** How many times in a row the method has thrown. */
 	readonly failures?: number;
 	/** The lease of the node that is calling the method. The time is in milliseconds since 1970. */

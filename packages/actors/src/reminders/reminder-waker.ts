@@ -53,7 +53,7 @@ export class ReminderWaker implements Waker {
 		this.#mayOpen = mayOpen;
 		this.#nodes = { 1: new NodeNames(runtime, REMIND_ID), 2: new NodeNames(runtime, POLL_BUCKET_ID) };
 		this.#version = new VersionChoice(this.#clock, () => this.#findOldNodes());
-		this.delivery = new ReminderDelivery(runtime);
+		this.delivery = new ReminderDelivery(runtime, stored);
 		const options: ShardOptions = {
 			stored,
 			clock: this.#clock,

@@ -66,6 +66,9 @@ async function store(cell: ActorCell, method: string, timing: Timing, args: unkn
 	const { id, of } = cell;
 	checkIdentity(id);
 	findMethod(of, method);
+	// Code that sets a reminder at each start, or sets a schedule again, must not skip the call that is due.
+	const turn = findCurrentTask()?.heir;
+	const withdraws = turn instanceof ActorTurn && turn.method !== undefined && timing.repeat === undefined;
 	const stored = {
 		actor: id,
 		method,
@@ -73,12 +76,10 @@ async function store(cell: ActorCell, method: string, timing: Timing, args: unkn
 		...timing,
 		module: findFunction(requireActor(of).entry)?.module,
 		limits: callLimits(of),
+		...(withdraws && { withdraws }),
 		args: encodeState(args),
 	};
-	// Code that sets a reminder at each start, or sets a schedule again, must not skip the call that is due.
-	const turn = findCurrentTask()?.heir;
-	const isInMethod = turn instanceof ActorTurn && turn.method !== undefined;
-	if (isInMethod && timing.repeat === undefined) withdraw(cell, method, stored.number);
+	if (withdraws) withdraw(cell, method, stored.number);
 	return toReminder(cell, { ...stored, due: await outliveReader(() => callHere().spawnFn(setReminder, stored)) });
 }
 

@@ -1,4 +1,7 @@
-/** Prevents a reminder from running if its actor cancels or postpones it while its message waits in the mailbox. */
+/**
+ * Prevents a reminder from running if its actor cancels or postpones it while its call is in flight. The activation that has done so skips
+ * the call. Other activations know nothing of that, so the sender asks the store whenever it has located one (reminder-delivery.ts).
+ */
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import { callHere } from "@skein/runtime/seam";
 import type { CallChain } from "../actor-call.js";
@@ -20,6 +23,9 @@ export function withdraw(cell: ActorCell, method: string, next?: string): void {
 	latest.set(cell, (latest.get(cell) ?? new Map()).set(method, next));
 }
 
+export const withdrawnError = (reminder: string): SkeinError =>
+	new SkeinError("SKEIN_ACTOR_GONE", "the reminder was cancelled", { details: { reminder } });
+
 export const isWithdrawn = (error: unknown): boolean =>
 	isSkeinError(error, "SKEIN_ACTOR_GONE") && error.details.reminder !== undefined;
 
@@ -35,8 +41,7 @@ function withReminderCheck(turn: ActorTurn, method: ActorMethod, sent: string): 
 		if (numbers?.has(turn.method!) === true && numbers.get(turn.method!) !== sent) {
 			const stored = await waitForStore(turn, callHere().spawnFn(listReminders, turn.cell.id));
 			// An empty result could violate the contract of the method.
-			if (!stored.some(({ number }) => number === sent))
-				throw new SkeinError("SKEIN_ACTOR_GONE", "the reminder was cancelled", { details: { reminder: sent } });
+			if (!stored.some(({ number }) => number === sent)) throw withdrawnError(sent);
 			numbers.set(turn.method!, sent);
 		}
 		return method.apply(this, args);
