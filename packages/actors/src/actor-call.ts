@@ -71,6 +71,10 @@ export type ActorHead =
 	| readonly ["unsaved", session: string]
 	/** Asks whether those actors are idle, so that a program that has finished may stop them. */
 	| readonly ["rests", session: string]
+	/** Waits until the actors of the session have handled the messages that they have now. */
+	| readonly ["handled", session: string]
+	/** The node stops soon: the idle actors of the session save their changes, and stay. */
+	| readonly ["save", session: string, concurrency: number]
 	/** The node or the program stops: all actors of the session drain their mailboxes, and end. */
 	| readonly ["leave", session: string, mode?: LeaveMode | undefined, concurrency?: number, isLastNode?: boolean];
 

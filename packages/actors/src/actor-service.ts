@@ -1,7 +1,13 @@
 /** The service that each node has for actors. It is the home of the actors that were spawned on the node, and the host of those that live there. */
 import { type Clock, callClock, isClusterNode, onProcessEvent, type StateStore } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { type NodeService, type ServiceSettings, serviceFunctions, warnOfNewStore } from "@skein/runtime/seam";
+import {
+	type NodeService,
+	type NodeStop,
+	type ServiceSettings,
+	serviceFunctions,
+	warnOfNewStore,
+} from "@skein/runtime/seam";
 import { describeUnknown, describeUnsaved } from "./actor-call.js";
 import { ActorHome } from "./actor-home.js";
 import { ActorMetrics } from "./actor-metrics.js";
@@ -16,6 +22,7 @@ import { Identities } from "./identity/identities.js";
 import "./identity/identity-calls.js";
 import "./list-actors.js";
 import { isLastNode, NodeNames } from "./identity/node-names.js";
+import { awaitLastCalls } from "./last-calls.js";
 import { PAGE_ID } from "./page-of-actors.js";
 import { warnOfDiscarded, warnOfMailboxes } from "./program-end.js";
 import "./topics/topic-calls.js";
@@ -74,6 +81,7 @@ export class ActorService implements NodeService {
 	#hadKeyedActors = false;
 	/** True if the node stops with a grace period, and other nodes remain on which siblings of its actors can be. */
 	#followsSiblings = false;
+	#stop: NodeStop | undefined;
 
 	/** @param settings where actors save their states; default: in files */
 	constructor(settings: ServiceSettings["actors"] = { store: DEFAULT_STORE, login: {} }, cluster?: string) {
@@ -217,19 +225,30 @@ export class ActorService implements NodeService {
 		this.#deadLetters!.onThreadLost(node, error);
 	}
 
+	/** @internal */
+	beforeDrain(stop: NodeStop): void {
+		this.#stop = stop;
+	}
+
+	/** The last node saves, too, because its actors are activated again when a node restarts. Those of a program without nodes end with it. */
+	get #savesStates(): boolean {
+		return this.hosts().length > 1 || this.#runtime!.address !== "";
+	}
+
 	async drain(): Promise<void> {
 		this.#deadLetters!.beginStop();
 		this.#hadKeyedActors ||= Boolean(this.#identities?.count);
 		this.#home?.disableRestarts();
-		const others = this.hosts().length - 1;
-		const moved = others > 0 ? this.#identities?.departures.follow() : undefined;
-		// The last node saves, too, because its actors are activated again when a node restarts. Those of a program without nodes end with it.
-		const mode = others > 0 || this.#runtime!.address !== "" ? "moving" : undefined;
+		const reminded = this.#waker?.drain();
+		if (this.#stop !== undefined && this.#stop.grace > 0 && this.hosted.size > 0 && isLastNode(this.#runtime!))
+			await awaitLastCalls(this.hosted, this.#stop, this.#runtime!.clock, this.#savesStates);
+		const moved = this.hosts().length > 1 ? this.#identities?.departures.follow() : undefined;
+		const mode = this.#savesStates ? "moving" : undefined;
 		const feeds = this.#topics?.drainFeeds();
 		const isLast = isLastNode(this.#runtime!);
 		this.#followsSiblings = !isLast;
 		const siblings = isLast ? undefined : this.dismissals.follow(this.hosted, this.#runtime!);
-		await Promise.all([this.#waker?.drain(), this.hosted.leave(mode, isLast), moved, feeds]);
+		await Promise.all([reminded, this.hosted.leave(mode, isLast), moved, feeds]);
 		await Promise.all([this.#topics?.drainHandovers(), this.#events?.drain(), siblings]);
 	}
 

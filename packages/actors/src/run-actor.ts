@@ -23,6 +23,7 @@ import { mayHaveStates, moveOut } from "./identity/move-out.js";
 import { releaseOf } from "./identity/outdated-nodes.js";
 import { withRevisionCheck } from "./identity/revision-check.js";
 import { holdMessages, pinThread, waitForTells } from "./identity/sent-tells.js";
+import { awaitMessages, saveIdle } from "./last-messages.js";
 import { BatchedStarts } from "./make-batches.js";
 import { callLimits } from "./message-limits.js";
 import { abandonTells, flushTells } from "./pending-tells.js";
@@ -116,6 +117,10 @@ function handleRequest(
 			return runSession(task, head);
 		case "rests":
 			return sessionsOf(task).get(head[1])?.isIdle();
+		case "handled":
+			return awaitMessages(sessionsOf(task).get(head[1]), task);
+		case "save":
+			return saveIdle(sessionsOf(task).get(head[1]), task, head[2]);
 		case "leave":
 			if (head[4] === true) task.unschedulable = describeLastNode(task.node);
 			return sessionsOf(task).get(head[1])?.leave(task, head[2], head[3]);

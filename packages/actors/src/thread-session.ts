@@ -155,6 +155,11 @@ export class ThreadSession implements CellOwner {
 		return { states: lost + this.#discarded + cells.filter(hasUnsavedState).length, reason, tells };
 	}
 
+	/** Yields the actors, until `leave` is called. */
+	*untilLeaving(): Generator<ActorCell> {
+		for (const cell of [...this.#cells]) if (!this.#isLeaving) yield cell;
+	}
+
 	/**
 	 * Resolves when all actors have drained their mailboxes, and have ended.
 	 * @param concurrency how many idle actors save at the same time

@@ -75,7 +75,7 @@ export { type MountMetrics, openMounts } from "./runtime-metrics.js";
 export { callAt, callHere } from "./service/call-at.js";
 export { connectNats, replicated, unlessOtherWrote } from "./service/connect-nats.js";
 export { currentAmounts, currentCaller, currentService, currentThreads } from "./service/current-service.js";
-export type { LazyService, ServiceSettings } from "./service/node-service.js";
+export type { LazyService, NodeStop, ServiceSettings } from "./service/node-service.js";
 export { openTrust } from "./service/open-trust.js";
 export { type NodeLogLine, subscribeToNodeLog, writeNodeLog } from "./service/own-log.js";
 export { PartitionGuard } from "./service/partition-guard.js";

@@ -2,9 +2,11 @@
 import { UNSCHEDULABLE } from "@skein/kernel";
 import { expect, it, vi } from "vitest";
 import {
+	type ActorRef,
 	actor,
 	actorOf,
 	actorState,
+	currentActor,
 	currentTask,
 	distributed,
 	place,
@@ -13,8 +15,9 @@ import {
 	spawnFn,
 	spawnMap,
 	tell,
+	watchActor,
 } from "../src/index.js";
-import { createTestCluster } from "../src/testing.js";
+import { createTestCluster, type TestCluster } from "../src/testing.js";
 import { sleep } from "./virtual-sleep.js";
 
 const audit = distributed({ id: "last/audit", module: import.meta.url }, (): void => undefined);
@@ -81,6 +84,96 @@ it("a tell whose method finds no node for another actor is a dead letter", async
 
 it("a state is reported as lost if its actor crashes because it finds no node for another one", async () => {
 	expect(await lossesAfter(() => actorOf(AuditedOrder, "1").hello())).toEqual({ deadLetters: 0, hasLostData: true });
+});
+
+class Tally {
+	readonly count = actorState(0);
+	add(): number {
+		this.count.value += 1;
+		return this.count.value;
+	}
+	addLater(other: ActorRef<Tally>): Promise<number> {
+		return addLater(other);
+	}
+	/** Keeps its mailbox busy for as long as it lives. */
+	async spin(): Promise<void> {
+		tell(actorOf(Tally, currentActor().key!)).spin();
+		await sleep(100);
+	}
+}
+actor(Tally, { id: "last/Tally", module: import.meta.url });
+
+const addLater = distributed(
+	{ id: "last/addLater", module: import.meta.url },
+	async (tally: ActorRef<Tally>, delay = 2_000): Promise<number> => {
+		await sleep(delay);
+		return await tally.add();
+	},
+);
+
+/** Resolves with whether the node has stopped after that time. */
+async function stopsWithin(cluster: TestCluster, time: string): Promise<boolean> {
+	const onStopped = vi.fn();
+	void cluster.runtimeOf("node-1")!.shutdown({ grace: "60s" }).then(onStopped);
+	await cluster.advance(time);
+	return onStopped.mock.calls.length > 0;
+}
+
+it.each([
+	["task", "keyed"],
+	["task", "spawned"],
+	["method", "keyed"],
+	["method", "spawned"],
+])("a %s can call an idle %s actor while the last node stops", async (caller, kind) => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.program.run(async () => {
+		const tally = kind === "keyed" ? actorOf(Tally, "ann") : spawnActor(Tally);
+		await tally.add();
+		const call = (caller === "task" ? spawnFn(addLater, tally) : actorOf(Tally, "bob").addLater(tally)).outcome();
+		await cluster.advance(500);
+		expect(await stopsWithin(cluster, "5s")).toBe(true);
+		expect(await call).toMatchObject({ status: "ok", value: 2 });
+		if (kind === "spawned") return;
+		cluster.restart("node-1");
+		expect(await tally.add()).toBe(3);
+	});
+});
+
+it("the actors of the last node save at once, although they stay for a task", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.program.run(async () => {
+		const tally = actorOf(Tally, "ann");
+		await tally.add();
+		void spawnFn(addLater, tally, 20_000).outcome();
+		await cluster.advance(500);
+		expect(await stopsWithin(cluster, "1s")).toBe(false);
+		cluster.kill("node-1");
+		cluster.restart("node-1");
+		await cluster.advance("1m");
+		expect(await tally.add()).toBe(2);
+	});
+});
+
+const outlive = distributed({ id: "last/outlive", module: import.meta.url }, async (): Promise<void> => {
+	await watchActor(actorOf(Tally, "ann")).next();
+});
+
+it("a task that waits for the end of an actor delays the last node by half of its grace period", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.program.run(async () => {
+		await actorOf(Tally, "ann").add();
+		const watching = spawnFn(outlive).outcome();
+		await cluster.advance(500);
+		expect(await stopsWithin(cluster, "33s")).toBe(true);
+		expect(await watching).toMatchObject({ status: "ok" });
+	});
+});
+
+it("messages that arrive after the stop do not keep the actors of the last node", async () => {
+	using _warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.program.run(() => actorOf(Tally, "ann").spin());
+	expect(await stopsWithin(cluster, "5s")).toBe(true);
 });
 
 const slow = distributed({ id: "last/slow", module: import.meta.url }, async (n: number): Promise<number> => {

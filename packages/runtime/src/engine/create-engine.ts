@@ -58,8 +58,11 @@ export interface Engine {
 	trackLastReplies(): LastReplies;
 	/** The id of the function at an index of the node's table. */
 	functionOf(target: number): string;
-	/** Admits nothing new. Resolves when nothing runs, and nobody needs a service any longer. */
-	drain(): Promise<void>;
+	/**
+	 * Admits nothing new. Resolves when nothing runs, and nobody needs a service any longer.
+	 * @param grace the milliseconds that are left of the grace period
+	 */
+	drain(grace?: number): Promise<void>;
 	/** Resolves when services have released their idle resources. */
 	cleanUp(): Promise<void>;
 	/** Describes the data that services lose if the node stops now. */
@@ -170,8 +173,11 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 			await here.hosts?.services.cleanUp();
 		},
 		losses: async () => (await here.hosts?.services.losses()) ?? [],
-		async drain() {
-			await Promise.all([here.node.drain(), here.hosts?.services.drain()]);
+		async drain(grace = 0) {
+			const drained = here.node.drain();
+			const tasks = here.pool.calls() as readonly AdmittedCall[];
+			here.hosts?.services.beforeDrain({ grace, hasTasks: () => tasks.some(({ answered }) => !answered) });
+			await Promise.all([drained, here.hosts?.services.drain()]);
 			// Direct tasks may make further calls.
 			const { direct } = caller.upcalls;
 			for (let idle = direct.idle(); idle !== undefined; idle = direct.idle()) await idle.then(() => here.node.drain());

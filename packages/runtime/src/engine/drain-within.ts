@@ -86,7 +86,7 @@ async function drainWithin(
 	tells: ProgramTells,
 ): Promise<boolean> {
 	const { clock } = owner;
-	const drained = engine.drain().then(async () => {
+	const drained = engine.drain(start + grace - clock.now()).then(async () => {
 		if (awaited.has(owner)) await awaited.get(owner);
 		if (grace > 0 && tells.pending > 0) await tells.flush(clock, grace);
 		return true;

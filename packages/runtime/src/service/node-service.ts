@@ -30,6 +30,8 @@ export interface ServiceOf<R> {
 	readonly module: string;
 	/** Called once, on the main thread, before the first call is handled. */
 	start(runtime: R): void | Promise<void>;
+	/** @internal Called before `drain`. */
+	beforeDrain?(stop: NodeStop): void;
 	/**
 	 * Called when the node drains. Resolves when the service is no longer needed. The service still handles calls
 	 * meanwhile.
@@ -96,3 +98,11 @@ export interface LazyService extends Pick<ServiceOf<never>, "name" | "functions"
 }
 
 export type AnyService = ServiceOf<never> | LazyService;
+
+/** What a service may need to know of the stop of its node. */
+export interface NodeStop {
+	/** The milliseconds that are left of the grace period. It is 0 or less without one. */
+	readonly grace: number;
+	/** Whether any of the functions that the node had when it began to drain is still running. Calls with a key do not count. */
+	hasTasks(): boolean;
+}

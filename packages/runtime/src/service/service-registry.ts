@@ -7,7 +7,7 @@
 import { errorMessage, type Pool, SkeinError, warnOnce } from "@skein/kernel";
 import { createLatePool } from "@skein/pool";
 import { findFunctionById, type RegisteredFunction, registerElsewhere, routeToService } from "@skein/registry";
-import type { AnyService, ServiceOf } from "./node-service.js";
+import type { AnyService, NodeStop, ServiceOf } from "./node-service.js";
 
 /** Each service knows itself which kind of runtime it needs. */
 type Service = ServiceOf<never>;
@@ -99,6 +99,11 @@ export class ServiceRegistry {
 	/** Why started services cannot work now. */
 	problems(): readonly string[] {
 		return [...this.#entries.values()].flatMap(({ running }) => running?.findProblem?.() ?? []);
+	}
+
+	/** @internal */
+	beforeDrain(stop: NodeStop): void {
+		for (const { running } of this.#entries.values()) running?.beforeDrain?.(stop);
 	}
 
 	/** Resolves when no started service is needed any longer. */
