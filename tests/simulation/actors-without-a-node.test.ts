@@ -1,5 +1,5 @@
 // Tests spawned actors for which there is no node at present.
-import { actor, killActor, place, spawnActor, stopActor, supervise, watchActor } from "skein";
+import { actor, currentActor, killActor, place, spawnActor, stopActor, supervise, tell, watchActor } from "skein";
 import { explore } from "skein/testing";
 import { expect, it, vi } from "vitest";
 import { numbers, pause } from "./promises/notes.js";
@@ -144,6 +144,63 @@ it.for([
 		expect(await clerk.greet()).toBe("hello");
 	}, ONE_NODE),
 );
+
+@actor({ restart: RESTART })
+class Register {
+	#notes = 0;
+	constructor(startTime = 0) {
+		currentActor().onStart(() => pause(startTime));
+	}
+	note(): number {
+		this.#notes += 1;
+		return this.#notes;
+	}
+}
+
+it.for([
+	["`restart`", () => spawnActor(Register)],
+	[
+		"a sibling",
+		() => supervise({ strategy: "restForOne", restart: RESTART, children: { a: [Usher], b: [Register] } }).children.b,
+	],
+] as const)("a call times out while an actor with %s waits for a cordoned node, and a tell waits", ([, start]) =>
+	explore(async ({ cluster }) => {
+		const register = start();
+		await register.note();
+		await cluster.program.changeNode("node-1", { addTaints: taintsOf(CORDON) });
+		await pause(10_000);
+		tell(register).note();
+		const calls = Promise.allSettled([register.note(), pause(1_000).then(() => register.note())]);
+		const timedOut = { reason: { code: "SKEIN_TASK_DEADLINE", message: expect.stringContaining("cordoned") } };
+		expect(await Promise.race([calls, pause(33_000)])).toMatchObject([timedOut, timedOut]);
+		await cluster.program.changeNode("node-1", { removeTaints: [{ key: CORDON }] });
+		expect(await register.note()).toBe(2);
+	}, ONE_NODE),
+);
+
+it("a call waits for a restart that has a node, and takes longer than its timeout", () =>
+	explore(async ({ cluster }) => {
+		const register = place().withTimeout("2s").spawnActor(Register, 10_000);
+		await register.note();
+		await cluster.program.changeNode("node-1", { addTaints: taintsOf(CORDON) });
+		await pause(10_000);
+		const noted = register.note();
+		await cluster.program.changeNode("node-1", { removeTaints: [{ key: CORDON }] });
+		expect(await noted).toBe(1);
+	}, ONE_NODE));
+
+it("`stopActor` ends an actor that has no node after 30 s, unless it drains", () =>
+	explore(async ({ cluster }) => {
+		const spare = place().withNodeSelector({ role: "spare" }).waitForNodes();
+		const [stopped, drained] = [spare.spawnActor(Greeter), spare.spawnActor(Greeter)];
+		const [rejected, handled] = [stopped.greet().outcome(), drained.greet()];
+		const draining = stopActor(drained, { drain: true });
+		expect(await Promise.race([stopActor(stopped).then(() => "stopped"), pause(31_000)])).toBe("stopped");
+		expect(await rejected).toMatchObject({ error: { code: "SKEIN_ACTOR_GONE" } });
+		await cluster.program.changeNode("node-1", { setLabels: { role: "spare" } });
+		expect(await handled).toBe("hello");
+		await draining;
+	}, ONE_NODE));
 
 it("a new actor does not wait for a cordoned node", () =>
 	explore(async ({ cluster }) => {

@@ -36,7 +36,8 @@ import { ActorTurn } from "./actor-cell.js";
 import { BusyRef } from "./busy-refs.js";
 import { cellsOn } from "./describe-cells.js";
 import type { ActorAddress } from "./home-actor.js";
-import { endedAgo, findActor } from "./home-calls.js";
+import { findActor } from "./home-calls.js";
+import { HomeQueries } from "./home-queries.js";
 import { waitIfHeld } from "./identity/sent-tells.js";
 import { type CallLimits, ordinaryCalls, otherCalls, tellMessages } from "./message-limits.js";
 import { createMethods, REMOTE } from "./method-proxy.js";
@@ -44,8 +45,6 @@ import { isThreadLoss, isUnreached } from "./refusals.js";
 import { askToLiftFences } from "./sender-fences.js";
 
 const DEFAULT_OPTIONS = {};
-/** Limits how long a lost call waits for the home to report whether the actor had ended. */
-const END_QUERY = { timeout: 1_000 };
 
 export interface RemoteOptions {
 	readonly id: string;
@@ -77,8 +76,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 	#calls: AddressedSpawns | undefined;
 	#others: AddressedSpawns | undefined;
 	#tells: AddressedSpawns | undefined;
-	/** The query about the end that is in flight to the home. All calls that are lost together share it. */
-	#endQuery: ReturnType<AddressFinder["findEnd"]>;
+	#queries: HomeQueries | undefined;
 	/** The instance that calls did not reach although its home reports it as alive. */
 	#unreachedGeneration: number | undefined;
 
@@ -240,15 +238,17 @@ export class RemoteActor implements AddressFinder, Receiver {
 	}
 
 	findEnd(): ReturnType<AddressFinder["findEnd"]> {
-		this.#endQuery ??= callAt({ node: this.home! }, END_QUERY, this.by)
-			.spawnFn(endedAgo, this.id)
-			.outcome()
-			.then((response) => {
-				this.#endQuery = undefined;
-				const ago = response.status === "ok" ? response.value : undefined;
-				return ago === undefined ? undefined : { ago, error: actorGone(this.id) };
-			});
-		return this.#endQuery;
+		return this.#home.findEnd();
+	}
+
+	/** @internal Only the restart of a spawned actor waits for a cordoned node. */
+	get stalls(): HomeQueries | undefined {
+		return this.limits?.restarts === true && this.home !== undefined ? this.#home : undefined;
+	}
+
+	get #home(): HomeQueries {
+		this.#queries ??= new HomeQueries(this.id, this.home!, this.by);
+		return this.#queries;
 	}
 }
 

@@ -18,12 +18,16 @@ import { isLastNode } from "./identity/node-names.js";
 const MAX_PLACEMENTS_PER_TURN = 64;
 /** How many nodes or threads may disappear while they load the class. */
 const MAX_ATTEMPTS = 3;
+/** How long the stop of an actor waits for the node of its first start. */
+const PENDING_STOP_MS = 30_000;
 
 interface Home {
 	readonly runtime: Runtime;
 	readonly clock: Clock;
 	/** The name of its node. */
 	readonly home: string;
+	/** @internal */
+	find(id: string): HomeActor | undefined;
 }
 
 interface Request {
@@ -42,6 +46,8 @@ export class SpawnPlacements {
 	readonly #batches = new Map<PlacerOptions, Map<RegisteredFunction, Batch>>();
 	/** For each actor that waits for its node, the function that ends the wait. */
 	readonly #waiting = new Map<HomeActor, (error: Error) => void>();
+	/** Those of them that wait for a cordoned node (P1). */
+	readonly #stalled = new Set<HomeActor>();
 	/** The same options with `waitForNodes`. Equal options must be one object to share a batch. */
 	readonly #patient = new WeakMap<PlacerOptions, PlacerOptions>();
 
@@ -68,10 +74,30 @@ export class SpawnPlacements {
 				throw error;
 			}
 			if (!this.#patient.has(words)) this.#patient.set(words, { ...words, waitForNodes: true });
+			this.#stalled.add(actor);
 			return await this.#waitFor(actor, entry, this.#patient.get(words)!);
 		} finally {
 			this.#waiting.delete(actor);
+			this.#stalled.delete(actor);
 		}
+	}
+
+	/** @internal Whether the restart of the actor waits for a cordoned node. */
+	isStalled(id: string): boolean {
+		const actor = this.#home.find(id);
+		if (actor?.phase !== "starting" || actor.session !== undefined) return false;
+		// If it has not asked for a node yet, its supervisor may wait for a sibling.
+		return this.#waiting.has(actor) ? this.#stalled.has(actor) : this.#stalled.size > 0;
+	}
+
+	/** @internal Calls `stop` if the actor still waits for a node after PENDING_STOP_MS. */
+	limitPending(id: string, stop: () => void): void {
+		const actor = this.#home.find(id);
+		if (actor?.phase !== "starting") return;
+		const timer = this.#home.clock.schedule(PENDING_STOP_MS, () => {
+			if (this.#waiting.has(actor)) stop();
+		});
+		void actor.changed().then(() => timer.cancel());
 	}
 
 	/** Makes `choose` reject with SKEIN_ACTOR_GONE, if the actor still waits for its node. */

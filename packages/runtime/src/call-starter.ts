@@ -51,7 +51,7 @@ export class CallStarter {
 		if (open !== undefined) this.#start(call, args, open, now);
 		else {
 			announceEffect(call);
-			to.use(inTime(call, clock, inCurrentTask(begin, kept === undefined && !call.hasStreams)));
+			to.use(inTime(call, to, clock, inCurrentTask(begin, kept === undefined && !call.hasStreams)));
 		}
 		call.late?.made();
 	}
@@ -102,7 +102,7 @@ export class CallStarter {
 	beginWhenReady(call: SpawnedCall, args: readonly unknown[], to: AnyAddress | undefined): void {
 		if (to === undefined || to instanceof Address)
 			void this.#beginAt(to, call, args)?.then(() => this.beginWhenReady(call, args, to));
-		else to.use(inTime(call, this.#caller.clock, (address) => this.#beginAt(address, call, args)));
+		else to.use(inTime(call, to, this.#caller.clock, (address) => this.#beginAt(address, call, args)));
 		call.late?.made();
 	}
 

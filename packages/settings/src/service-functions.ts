@@ -12,6 +12,7 @@ export const serviceFunctions = {
 		...under(
 			"skein/actors",
 			"host end-thread make make-all stop-all find end ended-ago watch supervise dead-letter replaced",
+			"is-stalled limit-pending",
 			"identity seek own activate has-left end-double forget give",
 			"move release count members vacate movable move-losses remains report-tells note-tells",
 			"load-state save-state delete-state compare-stores",

@@ -99,8 +99,15 @@ export interface AddressFinder {
 	 * and with undefined if no end is known.
 	 */
 	findEnd(): Promise<ReceiverEnd | undefined> | undefined;
+	/** @internal Set if the receiver may have to wait without a limit for a node on which it restarts. */
+	readonly stalls?: StallFinder | undefined;
 	/** Called with 1 for each call that is made for the address, and with -1 when it has ended. */
 	countCall?(change: 1 | -1): void;
+}
+
+export interface StallFinder {
+	/** Resolves soon, with the reason if the receiver waits for a node. */
+	findStall(): Promise<Error | undefined>;
 }
 
 export interface ReceiverEnd {

@@ -1,12 +1,15 @@
 /** Tracks a call whose receiver may not have started yet, may move, and may end. */
 import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
-import type { AddressCallback, LateAddress } from "./address.js";
+import type { AddressCallback, LateAddress, StallFinder } from "./address.js";
 import type { CallFailure, Follower } from "./outgoing-call.js";
 import { delayUntil } from "./pending-calls.js";
 import type { SpawnedCall } from "./spawned-call.js";
 
 /** A receiver may crash its thread at each start. So a call that was lost this often before it started is not retried. */
 const MAX_LOSSES = 20;
+
+/** The shortest interval at which a waiting call asks whether its receiver has stalled. */
+const MIN_STALL_POLL_MS = 1_000;
 
 const TOO_LATE: CallFailure = {
 	kind: "cancelled",
@@ -69,7 +72,7 @@ export class LateCall implements Follower {
 		call.to.refusal = { sequence: call.sequence, at: this.#clock.now() };
 		call.retreat();
 		call.to = undefined;
-		this.#to.useAgain(call.sequence, inTime(call, this.#clock, this.#begin));
+		this.#to.useAgain(call.sequence, inTime(call, this.#to, this.#clock, this.#begin));
 		return true;
 	}
 
@@ -102,8 +105,17 @@ export class LateCall implements Follower {
 }
 
 /** Returns `use` for a call that is about to wait for its address. If its plan counts this time, the call ends there at its deadline. */
-export function inTime(call: SpawnedCall, clock: Clock, use: AddressCallback): AddressCallback {
-	if (!call.plan.countsWaiting || call.timeout === 0) return use;
+export function inTime(
+	call: SpawnedCall,
+	{ finder }: LateAddress,
+	clock: Clock,
+	use: AddressCallback,
+): AddressCallback {
+	if (call.timeout === 0) return use;
+	if (!call.plan.countsWaiting) {
+		const stalls = call.plan.overrides?.oneWay === true ? undefined : finder?.stalls;
+		return stalls === undefined ? use : unlessStalled(call, stalls, clock, use);
+	}
 	const now = clock.now();
 	call.made ??= { at: now };
 	call.deadline ||= now + call.timeout;
@@ -114,6 +126,25 @@ export function inTime(call: SpawnedCall, clock: Clock, use: AddressCallback): A
 		const waitsFor = use(address);
 		if (waitsFor === undefined) timer.cancel();
 		return waitsFor;
+	};
+}
+
+/** A start may take longer than the timeout of a call. But if the receiver has no node by then, the call ends. */
+function unlessStalled(call: SpawnedCall, finder: StallFinder, clock: Clock, use: AddressCallback): AddressCallback {
+	let hasAddress = false;
+	const isWaiting = (): boolean => !hasAddress && call.state !== "done";
+	const check = async (): Promise<void> => {
+		const error = isWaiting() ? await finder.findStall() : undefined;
+		if (!isWaiting()) return;
+		if (error === undefined) timer = checkIn(Math.max(call.timeout, MIN_STALL_POLL_MS));
+		else call.settleFailure({ ...TOO_LATE, error });
+	};
+	const checkIn = (delay: number): Timer => withOthers(clock.now() + delay, clock, () => void check());
+	let timer = checkIn(call.timeout);
+	return (address) => {
+		if (!hasAddress) timer.cancel();
+		hasAddress = true;
+		return use(address);
 	};
 }
 
