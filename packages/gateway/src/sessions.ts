@@ -18,7 +18,7 @@ import { bearerOf, type Client, type Clients } from "./clients.js";
 import { type Callable, type ExposedFunction, refuseStreamKey } from "./exposed-functions.js";
 import { CallLimits } from "./http/call-limits.js";
 import { writeJson } from "./json/write-json.js";
-import { MethodCall, methodStream } from "./method-call.js";
+import { MethodCall } from "./method-call.js";
 
 export interface Credentials {
 	readonly token?: string | undefined;
@@ -143,7 +143,7 @@ export class Sessions {
 				},
 				stream: (args, context) => {
 					refuseStreamKey(`${actor}#${method}`, context.key);
-					return methodStream(inTrace(context.trace, () => served.stream(method, args, { identity })));
+					return inTrace(context.trace, () => served.stream(method, args, { identity }));
 				},
 			}),
 			listen: (listener) => {

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { startPostgres } from "@skein/testkit";
 import { connect } from "skein/client";
 import { createServer } from "vite";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -77,7 +78,7 @@ async function firstEvent(
 /** Runs `skein …` in a project until it has printed its origin. */
 async function start(files: Record<string, string>, ...args: string[]) {
 	const project = userProject(files);
-	for (const name of ["express", "fastify", "hono", "@hono"])
+	for (const name of ["express", "fastify", "hono", "@hono", "pg"])
 		symlinkSync(join(ROOT, "node_modules", name), join(project.folder, "node_modules", name));
 	const env = { ...process.env, PORT: "0", SKEIN_POOL_THREADS: "1" };
 	const child = fork(CLI, args, { cwd: project.folder, env, stdio: ["ignore", "pipe", "inherit", "ipc"] });
@@ -185,6 +186,36 @@ it("a client is told that it can repeat a call that only a cordoned node would t
 	const refusal = { ...error, retryable: true, mayHaveRun: false };
 	await vi.waitFor(() => expect(newRoom().say("hi")).rejects.toMatchObject(refusal), 30_000);
 	await expect(newRoom().count(1)[Symbol.asyncIterator]().next()).rejects.toMatchObject(refusal);
+});
+
+const CART = `import { actor, actorOf, actorState, distributed } from "skein";
+
+export class Cart {
+	readonly items = actorState(0);
+	add(): Promise<void> {
+		return this.items.update((items) => items + 1);
+	}
+}
+actor(Cart);
+
+export const order = distributed(async (): Promise<void> => {
+	await actorOf(Cart, "ann").add();
+});
+`;
+
+it("a function that needs an actor gets a retryable 503 while the actor store is down, as a method does", async (context) => {
+	const postgres = await startPostgres();
+	onTestFinished(() => postgres.stop());
+	context.skip(postgres.missing !== undefined, postgres.missing);
+	const { origin } = await start(
+		{ "cart.ts": CART, "skein.config.mjs": `export default { actors: { store: "${postgres.uri}" } };` },
+		...["gateway", "--entry", "cart.ts", "--http", "127.0.0.1:0", "--grace", "1s"],
+		...["--expose", "my-app/order", "--expose-actor", "my-app/Cart#add"],
+	);
+	expect((await post(`${origin}/call/my-app/order`)).ok).toBe(true);
+	await postgres.stop();
+	for (const path of ["actors/my-app/Cart/ann/add", "call/my-app/order"])
+		expect(await (await post(`${origin}/${path}`)).json()).toMatchObject({ status: 503, retryable: true });
 });
 
 it("the command refuses actors on a public address without authentication", async () => {

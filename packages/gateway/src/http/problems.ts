@@ -34,16 +34,6 @@ export class HttpError extends SkeinError {
 	}
 }
 
-/** Makes an error a retryable 503, although its code does not say so. The code stays. */
-export class Outage extends Error {
-	readonly code: unknown;
-
-	constructor(cause: Error & { readonly code?: unknown }, message: string = cause.message) {
-		super(message, { cause });
-		this.code = cause.code;
-	}
-}
-
 export function sendProblem(
 	error: unknown,
 	request: IncomingMessage,
@@ -132,11 +122,25 @@ const STATUS: Partial<Record<ErrorCode, number>> = {
 };
 
 export function problemOf(error: unknown): Problem {
-	if (error instanceof Outage) {
-		const problem = problemOf(error.cause);
-		const title = isSkeinError(error.cause) ? problem.title : STATUS_CODES[503]!;
-		return { ...problem, title, status: 503, detail: error.message, retryable: true };
-	}
+	// Stores throw the errors of their drivers. Nodes mark those of an outage, whose messages are not meant for clients.
+	const { isActorStoreFull, isActorStoreOutage } = Object(isSkeinError(error) ? error.cause : error);
+	if (isActorStoreFull === true) return outageOf(error, "the actor store is full; try again later");
+	if (isActorStoreOutage === true)
+		return describe(
+			new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "the actor store is not responding; try again later"),
+		);
+	const reactivates = isSkeinError(error, "SKEIN_ACTOR_GONE") && error.details.reactivates === true;
+	return reactivates ? outageOf(error, error.message) : describe(error);
+}
+
+/** Makes an error a retryable 503, although its code does not say so. The code stays. */
+function outageOf(error: unknown, detail: string): Problem {
+	const problem = describe(error);
+	const title = isSkeinError(error) ? problem.title : STATUS_CODES[503]!;
+	return { ...problem, title, status: 503, detail, retryable: true };
+}
+
+function describe(error: unknown): Problem {
 	if (isSkeinError(error)) {
 		const { code, message, details } = error;
 		const retryable = error.retryable || isDueToCordon(error);

@@ -6,6 +6,7 @@
 import { listenForAbort, SKEIN_VERSION } from "@skein/kernel";
 import { type RequestHeaders, readCallContext } from "../call-context.js";
 import type { Client } from "../clients.js";
+import { problemOf } from "../http/problems.js";
 import { LongInteger, parseJson } from "../json/parse-json.js";
 import { callTool, type OpenMethod, type Progress, type Tool, toolsOf } from "./tools.js";
 import {
@@ -150,7 +151,7 @@ export class McpServer {
 			return { content: (await callTool(tool, params.arguments, toolCall)).map(contentOf) };
 		} catch (error) {
 			// Errors are returned as tool results, so that the agent can correct its arguments.
-			return { content: [contentOf(String((error as Error)?.message ?? error))], isError: true };
+			return { content: [contentOf(problemOf(error).detail)], isError: true };
 		} finally {
 			isDone = true;
 		}
