@@ -88,6 +88,17 @@ it("saves and loads share the connections that the server allows", async () => {
 	expect(JSON.stringify(warn.mock.calls)).not.toContain("secret");
 });
 
+it("the error names the remedy if others hold all connections of the role", async () => {
+	await (await connect()).query("CREATE USER none_left PASSWORD 'secret' CONNECTION LIMIT 0");
+	using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const address = Object.assign(new URL(postgres.uri), { username: "none_left", password: "secret" });
+	await expect(openPostgresStore(address.href)).rejects.toMatchObject({
+		code: "53300",
+		isActorStoreOutage: true,
+		message: expect.stringMatching(/^the actor store .*too many connections.*workflow store.*CONNECTION LIMIT/),
+	});
+});
+
 it("a read-only server is an outage", async () => {
 	await open();
 	const saved = (await open("default_transaction_read_only=on")).save("standby", Buffer.from("one"), 0);

@@ -32,6 +32,8 @@ const TOO_MANY_CONNECTIONS = "53300";
 /** All ten connections of the pool may have been closed. The delays after refused connections add up to at most 9 s. */
 const MAX_ATTEMPTS = 12;
 const [MIN_DELAY_MS, MAX_DELAY_MS] = [10, 2_000];
+const FEW_CONNECTIONS =
+	"Each node needs at least one for actors, and two more if its workflow store is on the same server. Raise the CONNECTION LIMIT of the role or database, or max_connections, or give actors.store a role of its own";
 /** How long the pool stays smaller. */
 const SHRINK_MS = 10_000;
 /**
@@ -65,6 +67,8 @@ class PoolQueries<Row> implements Queries<Row> {
 				return await (this.#isStrict ? inTransaction(this.#pool, text, values) : this.#pool.query(text, values));
 			} catch (error) {
 				const { severity, code = "" } = error as { severity?: string; code?: string };
+				if (attempt === MAX_ATTEMPTS && code === TOO_MANY_CONNECTIONS)
+					(error as Error).message = `the actor store got no connection: ${errorMessage(error)}. ${FEW_CONNECTIONS}`;
 				if (attempt === MAX_ATTEMPTS || ![SERIALIZATION_FAILURE, IDLE_TIMEOUT, TOO_MANY_CONNECTIONS].includes(code))
 					throw severity === undefined || OUTAGE_CODES.test(code) ? markAsOutage(error) : error;
 				this.#isStrict ||= code === SERIALIZATION_FAILURE;
@@ -82,7 +86,7 @@ class PoolQueries<Row> implements Queries<Row> {
 
 	#shrink(error: unknown): void {
 		const { options, totalCount } = this.#pool;
-		const message = `the actor store at ${withoutLogin(this.#address)} refuses a connection, so saves and loads wait for the others: ${errorMessage(error)}`;
+		const message = `the actor store at ${withoutLogin(this.#address)} refuses a connection, so saves and loads wait for the others: ${errorMessage(error)}. ${FEW_CONNECTIONS}`;
 		warnOnce(message, "SKEIN_TRANSPORT_UNREACHABLE", TOO_MANY_CONNECTIONS);
 		options.max = Math.max(1, Math.min(options.max, totalCount));
 		this.#growth?.cancel();
