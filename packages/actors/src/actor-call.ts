@@ -125,6 +125,8 @@ export interface EvacuationOptions {
 /** The changed states that are not in the store. */
 export interface Unsaved {
 	readonly states: number;
+	/** How many of them are being saved. */
+	readonly saving?: number;
 	/** True if a thread has not responded, so there may be more. */
 	readonly isPartial?: boolean;
 	/** The number of tells that still wait in mailboxes, or for their receivers. */
@@ -142,6 +144,7 @@ export const sumUnsaved = (all: readonly (Unsaved | undefined)[]): Unsaved => ({
 	states: all.reduce((sum, one) => sum + (one?.states ?? 0), 0),
 	reason: all.find((one) => one !== undefined && one.states > 0 && one.reason !== undefined)?.reason,
 	...(all.some((one) => one?.isPartial) && { isPartial: true }),
+	...(all.some((one) => one?.saving) && { saving: all.reduce((sum, one) => sum + (one?.saving ?? 0), 0) }),
 	...(all.some((one) => one?.tells) && { tells: all.reduce((sum, one) => sum + (one?.tells ?? 0), 0) }),
 });
 

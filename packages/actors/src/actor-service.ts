@@ -271,8 +271,8 @@ export class ActorService implements NodeService {
 
 	async close(): Promise<void> {
 		this.#removeExitListener?.();
-		const { states, isPartial = false } = this.hosted.discarded;
-		warnOfDiscarded({ states, isPartial: isPartial && this.#hadKeyedActors });
+		const { discarded } = this.hosted;
+		warnOfDiscarded({ ...discarded, isPartial: discarded.isPartial === true && this.#hadKeyedActors });
 		this.#deadLetters?.close();
 		const released = this.#waker?.close();
 		this.#home?.close();

@@ -123,13 +123,20 @@ export function warnOfMailboxes(hosted: HostedSessions): void {
 
 /** The changes are not saved here, because programs rely on a state being stored only when its actor says so or moves. */
 export function warnOfDiscarded(unsaved: Unsaved): void {
-	const { states, isPartial = false } = unsaved;
-	if (states === 0 && !isPartial) return;
-	const what = isPartial
-		? describeUnknown(unsaved)
-		: `the unsaved changes of ${states} ${states === 1 ? "actor" : "actors"} are lost; use update(), or call save() in the method or in the disposer`;
+	const { states, saving = 0, isPartial = false } = unsaved;
+	const lost = `the unsaved changes of ${countActors(states - saving)} are lost; use update(), or call save() in the method or in the disposer`;
+	const cutOff = `the changes that ${countActors(saving)} had not finished saving may be lost; await the calls, or give shutdown() a longer grace period`;
+	if (isPartial) warnOfStates(describeUnknown(unsaved));
+	else {
+		if (states > saving) warnOfStates(lost);
+		if (saving > 0) warnOfStates(cutOff);
+	}
+}
+
+const countActors = (count: number): string => `${count} ${count === 1 ? "actor" : "actors"}`;
+
+const warnOfStates = (what: string): void =>
 	process.emitWarning(`the program has ended, and ${what}`, {
 		type: "SkeinWarning",
 		code: "SKEIN_ACTOR_STATE_UNSAVED",
 	});
-}

@@ -152,7 +152,9 @@ export class ThreadSession implements CellOwner {
 		const { lost = 0, reason } = this.#evacuation ?? {};
 		const cells = [...this.#cells];
 		const tells = cells.reduce((sum, { queuedTells }) => sum + queuedTells, 0);
-		return { states: lost + this.#discarded + cells.filter(hasUnsavedState).length, reason, tells };
+		const changed = cells.filter(hasUnsavedState);
+		const saving = changed.filter(({ writes }) => writes !== undefined).length;
+		return { states: lost + this.#discarded + changed.length, saving, reason, tells };
 	}
 
 	/** Yields the actors, until `leave` is called. */

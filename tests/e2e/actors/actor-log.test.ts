@@ -109,3 +109,23 @@ it("a shutdown of a program without nodes warns of changes that nobody has saved
 		],
 	]);
 });
+
+it("a shutdown during an update advises a grace period, and not update()", async () => {
+	const [started, warned] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+	using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => warned.resolve());
+	const store = createStore();
+	await withStore(store, async () => {
+		await actorOf(Account, "ann").name("Ann");
+		const { save } = store;
+		store.save = async (...write) => {
+			started.resolve();
+			await warned.promise;
+			return save(...write);
+		};
+		void actorOf(Account, "ann").name("Anna").outcome();
+		await started.promise;
+	});
+	expect(warn.mock.calls.map(([message]) => message)).toEqual([
+		expect.stringMatching(/1 actor had not finished saving may be lost; .* grace period$/),
+	]);
+});
