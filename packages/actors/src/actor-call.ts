@@ -75,8 +75,18 @@ export type ActorHead =
 	| readonly ["handled", session: string]
 	/** The node stops soon: the idle actors of the session save their changes, and stay. */
 	| readonly ["save", session: string, concurrency: number]
-	/** The node or the program stops: all actors of the session drain their mailboxes, and end. */
-	| readonly ["leave", session: string, mode?: LeaveMode | undefined, concurrency?: number, isLastNode?: boolean];
+	/**
+	 * The node or the program stops: all actors of the session drain their mailboxes, and end. That begins `delay` milliseconds later if a
+	 * spawned actor has yet to get its first message.
+	 */
+	| readonly [
+			"leave",
+			session: string,
+			mode?: LeaveMode | undefined,
+			concurrency?: number,
+			isLastNode?: boolean,
+			delay?: number,
+	  ];
 
 export type NewActor = readonly [id: string, mayRestart: boolean, ...args: unknown[]];
 
@@ -112,6 +122,9 @@ export type LeaveMode = "short" | "moving";
 
 /** How many actors of a node save and dispose at the same time when it drains or stops. */
 export const MAX_CONCURRENT_MOVES = 1_000;
+
+/** How long an actor that starts on a stopping node accepts messages, for those that have waited for its address. */
+export const FIRST_MESSAGES_MS = 100;
 
 export interface EvacuationOptions {
 	/** How many idle actors move at the same time. */

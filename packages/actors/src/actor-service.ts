@@ -240,15 +240,16 @@ export class ActorService implements NodeService {
 		this.#hadKeyedActors ||= Boolean(this.#identities?.count);
 		this.#home?.disableRestarts();
 		const reminded = this.#waker?.drain();
+		let delay = 0;
 		if (this.#stop !== undefined && this.#stop.grace > 0 && this.hosted.size > 0 && isLastNode(this.#runtime!))
-			await awaitLastCalls(this.hosted, this.#stop, this.#runtime!.clock, this.#savesStates);
+			delay = await awaitLastCalls(this.hosted, this.#stop, this.#runtime!.clock, this.#savesStates);
 		const moved = this.hosts().length > 1 ? this.#identities?.departures.follow() : undefined;
 		const mode = this.#savesStates ? "moving" : undefined;
 		const feeds = this.#topics?.drainFeeds();
 		const isLast = isLastNode(this.#runtime!);
 		this.#followsSiblings = !isLast;
 		const siblings = isLast ? undefined : this.dismissals.follow(this.hosted, this.#runtime!);
-		await Promise.all([reminded, this.hosted.leave(mode, isLast), moved, feeds]);
+		await Promise.all([reminded, this.hosted.leave(mode, isLast, delay), moved, feeds]);
 		await Promise.all([this.#topics?.drainHandovers(), this.#events?.drain(), siblings]);
 	}
 

@@ -3,7 +3,7 @@ import { type Clock, isSkeinError } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import { currentThreads } from "@skein/runtime/seam";
-import { type ActorEnd, type ActorExit, learnClass } from "./actor-call.js";
+import { type ActorEnd, type ActorExit, FIRST_MESSAGES_MS, learnClass } from "./actor-call.js";
 import type { ActorAddress, HomeActor, StartHints } from "./home-actor.js";
 import { HomeSession } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
@@ -29,8 +29,6 @@ export interface HomeInstancesOptions {
 
 /** How many nodes or threads may disappear before an actor is created there. */
 const MAX_ATTEMPTS = 3;
-/** How long an actor that starts on a stopping node accepts messages, for those that have waited for its address. */
-const FIRST_MESSAGES_MS = 100;
 const NO_ARGUMENTS = [] as const;
 
 export class HomeInstances {

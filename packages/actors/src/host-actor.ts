@@ -159,12 +159,15 @@ export class HostedSessions extends Map<string, HostedSession> {
 	/** True once the last count was taken. Requests that fail afterwards were only cancelled with the runtime. */
 	#isAbandoned = false;
 
-	/** Resolves when the actors have drained their mailboxes, and have ended. */
-	async leave(mode: LeaveMode | undefined, isLastNode: boolean): Promise<void> {
+	/**
+	 * Resolves when the actors have drained their mailboxes, and have ended.
+	 * @param delay how long a thread waits for the first message of a new actor
+	 */
+	async leave(mode: LeaveMode | undefined, isLastNode: boolean, delay = 0): Promise<void> {
 		const concurrency = Math.ceil(MAX_CONCURRENT_MOVES / this.size);
 		const leave = async ([name, session]: [string, HostedSession]): Promise<void> => {
 			if (mode === "moving") this.#saving.set(name, session);
-			const lost = await askUnsaved(session, ["leave", name, mode, concurrency, isLastNode]);
+			const lost = await askUnsaved(session, ["leave", name, mode, concurrency, isLastNode, delay]);
 			if (mode === "moving") {
 				this.#saving.delete(name);
 				if (lost !== undefined) this.#lost.push(lost);

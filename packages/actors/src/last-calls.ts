@@ -7,19 +7,22 @@
  */
 import { type Clock, wait, waitAtMost } from "@skein/kernel";
 import type { NodeStop } from "@skein/runtime/seam";
-import { MAX_CONCURRENT_MOVES } from "./actor-call.js";
+import { FIRST_MESSAGES_MS, MAX_CONCURRENT_MOVES } from "./actor-call.js";
 import type { HostedSessions } from "./host-actor.js";
 
 const GRACE_SHARE = 0.5;
 const POLL_MS = 20;
 
-/** @param savesStates whether actors save their changes when this node stops */
+/**
+ * Resolves with how long the actors that have started meanwhile may still wait for their first messages.
+ * @param savesStates whether actors save their changes when this node stops
+ */
 export async function awaitLastCalls(
 	hosted: HostedSessions,
 	{ grace, hasTasks }: NodeStop,
 	clock: Clock,
 	savesStates: boolean,
-): Promise<void> {
+): Promise<number> {
 	const deadline = clock.now() + GRACE_SHARE * grace;
 	// If a request fails, the thread has ended, and its session reports that.
 	const handled = Promise.allSettled(Array.from(hosted, ([name, session]) => session.ask(["handled", name])));
@@ -27,10 +30,11 @@ export async function awaitLastCalls(
 	let hasSaved = !savesStates;
 	while (clock.now() < deadline) {
 		if (hasTasks()) await wait(clock, POLL_MS);
-		else if (await waitAtMost(clock, POLL_MS, areHandled)) return;
+		else if (await waitAtMost(clock, POLL_MS, areHandled)) break;
 		if (hasSaved) continue;
 		hasSaved = true;
 		const concurrency = Math.ceil(MAX_CONCURRENT_MOVES / hosted.size);
 		void Promise.allSettled(Array.from(hosted, ([name, session]) => session.ask(["save", name, concurrency])));
 	}
+	return Math.min(FIRST_MESSAGES_MS, deadline - clock.now());
 }

@@ -1,6 +1,7 @@
 /** What the last node asks of a thread before its actors leave. See last-calls.ts. */
 import type { RunningTask } from "@skein/runtime/seam";
 import { type ActorCell, ActorTurn } from "./actor-cell.js";
+import { identityOf } from "./identity/identity.js";
 import { hasUnsavedState } from "./identity/move-out.js";
 import { fieldsOf } from "./state/saved-fields.js";
 import { waitForStore } from "./store-waits.js";
@@ -11,6 +12,9 @@ export async function awaitMessages(session: ThreadSession | undefined, task: Ru
 	const busy = [...(session?.untilLeaving() ?? [])].filter(({ isOpen, messages }) => isOpen && messages > 0);
 	await Promise.allSettled(busy.map((cell) => sendOwn(cell, task, () => undefined)));
 }
+
+export const hasNewActor = (session: ThreadSession | undefined): boolean =>
+	session?.untilLeaving().some(({ id, hasHandledMessage }) => !hasHandledMessage && !identityOf(id)) === true;
 
 /** Saves changed states until the actors leave. Saves that fail here are then retried, and reported. */
 export async function saveIdle(

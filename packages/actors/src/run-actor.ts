@@ -1,5 +1,5 @@
 /** Handles the calls for the actors that live in this thread. */
-import { exploreWatch, isThenable } from "@skein/kernel";
+import { exploreWatch, isThenable, wait } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import {
@@ -23,7 +23,7 @@ import { mayHaveStates, moveOut } from "./identity/move-out.js";
 import { releaseOf } from "./identity/outdated-nodes.js";
 import { withRevisionCheck } from "./identity/revision-check.js";
 import { holdMessages, pinThread, waitForTells } from "./identity/sent-tells.js";
-import { awaitMessages, saveIdle } from "./last-messages.js";
+import { awaitMessages, hasNewActor, saveIdle } from "./last-messages.js";
 import { BatchedStarts } from "./make-batches.js";
 import { callLimits } from "./message-limits.js";
 import { abandonTells, flushTells } from "./pending-tells.js";
@@ -122,11 +122,17 @@ function handleRequest(
 		case "save":
 			return saveIdle(sessionsOf(task).get(head[1]), task, head[2]);
 		case "leave":
-			if (head[4] === true) task.unschedulable = describeLastNode(task.node);
-			return sessionsOf(task).get(head[1])?.leave(task, head[2], head[3]);
+			return leave(task, head);
 		case "late":
 			return runLate(of, task, head);
 	}
+}
+
+function leave(task: RunningTask, [, name, mode, concurrency, isLastNode, delay = 0]: HeadOf<"leave">): unknown {
+	if (isLastNode === true) task.unschedulable = describeLastNode(task.node);
+	const session = sessionsOf(task).get(name);
+	const begin = () => session?.leave(task, mode, concurrency);
+	return delay > 0 && hasNewActor(session) ? wait(task.clock, delay).then(begin) : begin();
 }
 
 function holds(task: RunningTask, [, id, isFromHost]: HeadOf<"holds">): boolean | Promise<boolean | number> {
