@@ -15,6 +15,8 @@ export type ActorHead =
 	| readonly ["release"]
 	/** Asks for the `CallLimits` of the class on this node. Nodes of 0.3.0 respond with undefined. */
 	| readonly ["limits"]
+	/** Settles when `onStart` of the actor has finished, with its error if it fails. Nodes of 0.3.0 have no `onStart`, and respond at once. */
+	| readonly ["started", actor: string]
 	/** Opens a session. The call lasts as long as a home has actors in the thread, and streams their exits to the home. */
 	| readonly ["stay", session: string, home: string, key: number, queuedTells?: SharedArrayBuffer]
 	/** Creates an actor that belongs to that session. */
@@ -69,8 +71,22 @@ export type ActorHead =
 	| readonly ["unsaved", session: string]
 	/** Asks whether those actors are idle, so that a program that has finished may stop them. */
 	| readonly ["rests", session: string]
-	/** The node or the program stops: all actors of the session drain their mailboxes, and end. */
-	| readonly ["leave", session: string, mode?: LeaveMode | undefined, concurrency?: number, isLastNode?: boolean];
+	/** Waits until the actors of the session have handled the messages that they have now. */
+	| readonly ["handled", session: string]
+	/** The node stops soon: the idle actors of the session save their changes, and stay. */
+	| readonly ["save", session: string, concurrency: number]
+	/**
+	 * The node or the program stops: all actors of the session drain their mailboxes, and end. That begins `delay` milliseconds later if a
+	 * spawned actor has yet to get its first message.
+	 */
+	| readonly [
+			"leave",
+			session: string,
+			mode?: LeaveMode | undefined,
+			concurrency?: number,
+			isLastNode?: boolean,
+			delay?: number,
+	  ];
 
 export type NewActor = readonly [id: string, mayRestart: boolean, ...args: unknown[]];
 
@@ -107,6 +123,9 @@ export type LeaveMode = "short" | "moving";
 /** How many actors of a node save and dispose at the same time when it drains or stops. */
 export const MAX_CONCURRENT_MOVES = 1_000;
 
+/** How long an actor that starts on a stopping node accepts messages, for those that have waited for its address. */
+export const FIRST_MESSAGES_MS = 100;
+
 export interface EvacuationOptions {
 	/** How many idle actors move at the same time. */
 	readonly concurrency: number;
@@ -119,6 +138,8 @@ export interface EvacuationOptions {
 /** The changed states that are not in the store. */
 export interface Unsaved {
 	readonly states: number;
+	/** How many of them are being saved. */
+	readonly saving?: number;
 	/** True if a thread has not responded, so there may be more. */
 	readonly isPartial?: boolean;
 	/** The number of tells that still wait in mailboxes, or for their receivers. */
@@ -136,6 +157,7 @@ export const sumUnsaved = (all: readonly (Unsaved | undefined)[]): Unsaved => ({
 	states: all.reduce((sum, one) => sum + (one?.states ?? 0), 0),
 	reason: all.find((one) => one !== undefined && one.states > 0 && one.reason !== undefined)?.reason,
 	...(all.some((one) => one?.isPartial) && { isPartial: true }),
+	...(all.some((one) => one?.saving) && { saving: all.reduce((sum, one) => sum + (one?.saving ?? 0), 0) }),
 	...(all.some((one) => one?.tells) && { tells: all.reduce((sum, one) => sum + (one?.tells ?? 0), 0) }),
 });
 

@@ -1,5 +1,5 @@
 /** Handles the calls for the actors that live in this thread. */
-import { exploreWatch, isThenable } from "@skein/kernel";
+import { exploreWatch, isThenable, wait } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import {
@@ -23,12 +23,13 @@ import { mayHaveStates, moveOut } from "./identity/move-out.js";
 import { releaseOf } from "./identity/outdated-nodes.js";
 import { withRevisionCheck } from "./identity/revision-check.js";
 import { holdMessages, pinThread, waitForTells } from "./identity/sent-tells.js";
+import { awaitMessages, hasNewActor, saveIdle } from "./last-messages.js";
 import { BatchedStarts } from "./make-batches.js";
 import { callLimits } from "./message-limits.js";
 import { abandonTells, flushTells } from "./pending-tells.js";
 import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
 import { afterRefusals, confirmEnd, fenceSender, inheritFences, isFenced, liftFence } from "./sender-fences.js";
-import { construct, runStartHooks } from "./start-hooks.js";
+import { construct, runStartHooks, whenStarted } from "./start-hooks.js";
 import { MisreadState } from "./state/loaded-record.js";
 import { fieldsOf } from "./state/saved-fields.js";
 import { reportEarlyFailure, reportLateFailure } from "./tell-failures.js";
@@ -70,6 +71,8 @@ function handleRequest(
 			return releaseOf(of);
 		case "limits":
 			return callLimits(of) ?? {};
+		case "started":
+			return whenStarted(task, head[1]);
 		case "make":
 			return make(of, task, head, args);
 		case "makeAll":
@@ -114,12 +117,22 @@ function handleRequest(
 			return runSession(task, head);
 		case "rests":
 			return sessionsOf(task).get(head[1])?.isIdle();
+		case "handled":
+			return awaitMessages(sessionsOf(task).get(head[1]), task);
+		case "save":
+			return saveIdle(sessionsOf(task).get(head[1]), task, head[2]);
 		case "leave":
-			if (head[4] === true) task.unschedulable = describeLastNode(task.node);
-			return sessionsOf(task).get(head[1])?.leave(task, head[2], head[3]);
+			return leave(task, head);
 		case "late":
 			return runLate(of, task, head);
 	}
+}
+
+function leave(task: RunningTask, [, name, mode, concurrency, isLastNode, delay = 0]: HeadOf<"leave">): unknown {
+	if (isLastNode === true) task.unschedulable = describeLastNode(task.node);
+	const session = sessionsOf(task).get(name);
+	const begin = () => session?.leave(task, mode, concurrency);
+	return delay > 0 && hasNewActor(session) ? wait(task.clock, delay).then(begin) : begin();
 }
 
 function holds(task: RunningTask, [, id, isFromHost]: HeadOf<"holds">): boolean | Promise<boolean | number> {

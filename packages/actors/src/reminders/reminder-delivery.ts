@@ -1,6 +1,6 @@
 /**
  * Calls the method of a reminder that is due, and decides what is stored afterwards. A method that throws is retried with exponential backoff.
- * If it was not reached, its actor cannot be created, or a shutdown has interrupted it, it is retried forever.
+ * If it was not reached, its actor cannot start, or a shutdown has interrupted it, it is retried forever.
  */
 import { existsSync } from "node:fs";
 import { posix, sep } from "node:path";
@@ -9,22 +9,26 @@ import { isDeepStrictEqual } from "node:util";
 import { errorMessage, findExecutable, isSkeinError, realDate, SkeinError } from "@skein/kernel";
 import { findFunctionById, type RegisteredFunction } from "@skein/registry";
 import type { JoinHandle, Runtime } from "@skein/runtime";
+import type { CallAddress } from "@skein/runtime/seam";
 import { learnClass } from "../actor-call.js";
+import type { RemoteOptions } from "../actor-refs.js";
+import type { ActorAddress } from "../home-actor.js";
 import { IdentityActor } from "../identity/actor-of.js";
 import { identityOf } from "../identity/identity.js";
 import type { CallLimits } from "../message-limits.js";
 import { decodeState } from "../state/state-record.js";
 import { nextDue } from "./next-due.js";
 import type { StoredReminder } from "./reminder-record.js";
-import { chainOfReminder, isWithdrawn } from "./withdrawn-reminders.js";
+import type { StoredReminders } from "./stored-reminders.js";
+import { chainOfReminder, isWithdrawn, withdrawnError } from "./withdrawn-reminders.js";
 
 /** Milliseconds until the next attempt if the store or the actor was not reached. */
 export const RETRY_DELAY_MS = 5_000;
 /** The delay after the first error of a method. It is four times as long after each further one: 6 hours together. */
 const INITIAL_BACKOFF_MS = 1_000;
 const MAX_FAILURES = 8;
-/** Further failures to create the actor use up no retry, and the delay stays at 17 minutes. */
-const MAX_COUNTED_CREATIONS = 5;
+/** Further failures to start the actor use up no retry, and the delay stays at 17 minutes. */
+const MAX_COUNTED_STARTS = 5;
 /** Actors are out of reach for a moment in each restart, so a warning comes only after this time. */
 const MISSED_WARNING_MS = 60_000;
 
@@ -44,17 +48,35 @@ const wasInterrupted = (call: JoinHandle<unknown> | undefined, error: unknown): 
 const lacksMethod = (error: unknown, entry: string, method: string): boolean =>
 	isSkeinError(error, "SKEIN_ACTOR_METHOD") && error.details.class === entry && error.details.method === method;
 
+/** A reference that sends its calls to an activation only if `check` resolves after that was located. */
+class CheckedActor extends IdentityActor {
+	readonly #check: () => Promise<void>;
+
+	constructor(options: RemoteOptions, check: () => Promise<void>) {
+		super(options);
+		this.#check = check;
+	}
+
+	override async find(left: CallAddress, error: unknown): Promise<ActorAddress> {
+		const found = await super.find(left, error);
+		await this.#check();
+		return found;
+	}
+}
+
 export class ReminderDelivery {
 	/** `lateSeconds` is the sum of the times by which attempts started after they were due. */
 	readonly counts = { attempts: 0, failures: 0, lateSeconds: 0 };
 	readonly #runtime: Runtime;
+	readonly #stored: StoredReminders;
 	/** The classes and methods that were reported as missing. */
 	readonly #missing = new Set<string>();
 	/** By class, the first and the last of the attempts in a row that have not reached an actor. */
 	readonly #misses = new Map<string, { readonly first: number; readonly last: number }>();
 
-	constructor(runtime: Runtime) {
+	constructor(runtime: Runtime, stored: StoredReminders) {
 		this.#runtime = runtime;
+		this.#stored = stored;
 	}
 
 	/**
@@ -69,9 +91,11 @@ export class ReminderDelivery {
 		this.counts.lateSeconds += Math.max(0, realDate() - due) / 1_000;
 		let call: JoinHandle<unknown> | undefined;
 		try {
-			const actor = await this.#findActor(reminder);
+			const actor = await this.#findActor(reminder, () => this.#refuseIfWithdrawn(stored, isStored));
 			const { limits } = actor;
 			reminder = { ...reminder, limits };
+			// The error or the timeout of a call does not say whether its method has started.
+			if (failures >= MAX_COUNTED_STARTS) await actor.calls.spawnFn(actor.entry, ["started", id]);
 			const calls = limits?.reentrant?.includes(method) === true ? actor.others : actor.calls;
 			const head = ["call", id, method, chainOfReminder(reminder.number)] as const;
 			call = calls.spawnFn(actor.entryOf(method), head, ...(decodeState(args) as unknown[]));
@@ -83,8 +107,8 @@ export class ReminderDelivery {
 				this.#noteMiss(entry, error);
 				return postponed(reminder, RETRY_DELAY_MS, failures);
 			}
-			// Without a node, the actor could not be created.
-			const counted = call?.node === undefined ? Math.min(failures, MAX_COUNTED_CREATIONS) : failures;
+			// Without a node, the actor could not start.
+			const counted = call?.node === undefined ? Math.min(failures, MAX_COUNTED_STARTS) : failures;
 			const retry =
 				counted < MAX_FAILURES ? postponed(reminder, INITIAL_BACKOFF_MS * 4 ** counted, counted + 1) : undefined;
 			const regular = repeated(reminder);
@@ -102,15 +126,24 @@ export class ReminderDelivery {
 		return repeated(reminder);
 	}
 
+	/** If the store cannot be read, the call is made, because a reminder comes at least once. */
+	async #refuseIfWithdrawn({ actor, method, number }: StoredReminder, isStored: () => Promise<boolean>): Promise<void> {
+		if (await isStored()) return;
+		const keepsCall = (one: StoredReminder): boolean => one.method === method && one.withdraws !== true;
+		const now = await this.#stored.list(actor).catch(() => undefined);
+		if (now?.some(keepsCall) === false) throw withdrawnError(number);
+	}
+
 	/** A repeating reminder outlives the release that set it, so it asks for the current limits. Only threads load the class. */
-	async #findActor({ actor: id, module, limits, repeat }: StoredReminder): Promise<IdentityActor> {
+	async #findActor(reminder: StoredReminder, check: () => Promise<void>): Promise<IdentityActor> {
+		const { actor: id, module, limits, repeat } = reminder;
 		const { fn } = this.#findClass(identityOf(id)!.entry, module);
 		const options = { id, entry: fn, streams: [], limits, by: this.#runtime.place() };
-		const actor = new IdentityActor(options);
+		const actor = new CheckedActor(options, check);
 		if (repeat === undefined) return actor;
 		const current = (await actor.calls.spawnFn(actor.entry, ["limits"])) as CallLimits | undefined;
 		if (current === undefined || isDeepStrictEqual(current, limits ?? {})) return actor;
-		return new IdentityActor({ ...options, limits: current });
+		return new CheckedActor({ ...options, limits: current }, check);
 	}
 
 	/** A class is learned only once, so it must not be learned from a file that does not exist. */
