@@ -189,17 +189,16 @@ it("a call waits for a restart that has a node, and takes longer than its timeou
 		expect(await noted).toBe(1);
 	}, ONE_NODE));
 
-it("`stopActor` ends an actor that has no node after 30 s, unless it drains", () =>
+it("`stopActor` waits for the node of a first start, so that earlier calls are handled", () =>
 	explore(async ({ cluster }) => {
 		const spare = place().withNodeSelector({ role: "spare" }).waitForNodes();
-		const [stopped, drained] = [spare.spawnActor(Greeter), spare.spawnActor(Greeter)];
-		const [rejected, handled] = [stopped.greet().outcome(), drained.greet()];
-		const draining = stopActor(drained, { drain: true });
-		expect(await Promise.race([stopActor(stopped).then(() => "stopped"), pause(31_000)])).toBe("stopped");
-		expect(await rejected).toMatchObject({ error: { code: "SKEIN_ACTOR_GONE" } });
+		const greeter = spare.spawnActor(Greeter);
+		const handled = greeter.greet();
+		const stopping = stopActor(greeter, { drain: true });
+		await pause(120_000);
 		await cluster.program.changeNode("node-1", { setLabels: { role: "spare" } });
 		expect(await handled).toBe("hello");
-		await draining;
+		await stopping;
 	}, ONE_NODE));
 
 it("a new actor does not wait for a cordoned node", () =>

@@ -57,14 +57,6 @@ export const isStalled = distributed({ id: "skein/actors/is-stalled", ...service
 	home().sessions.placements.isStalled(id),
 );
 
-/** Only the home's own node calls this, when the stop of an actor has to wait for its first start. It responds at once. */
-export const limitPending = distributed({ id: "skein/actors/limit-pending", ...service }, (id: string): void => {
-	const here = home();
-	const entry = here.entryOf(id);
-	if (entry !== undefined) currentCaller().checkCall(entry);
-	here.sessions.placements.limitPending(id, () => void here.stop(id, false));
-});
-
 /** `leave`: the actor stops itself, and nobody waits for that. */
 export type EndMode = "stop" | "drain" | "kill" | "leave";
 

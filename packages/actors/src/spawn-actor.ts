@@ -2,13 +2,13 @@
 import { SkeinError, unknownOptionCheck } from "@skein/kernel";
 import { type ActorClass, findFunction, requireActor } from "@skein/registry";
 import type { JoinHandle, Placer } from "@skein/runtime";
-import { addPlaceVerb, callHere, findCurrentTask, optionsOfPlacer, place } from "@skein/runtime/seam";
+import { addPlaceVerb, findCurrentTask, place } from "@skein/runtime/seam";
 import type { ActorOptions } from "./actor.js";
 import type { ActorEnd } from "./actor-call.js";
 import { ActorTurn } from "./actor-cell.js";
 import { type ActorRef, createRef, RemoteActor, remoteOf, type ToldActor } from "./actor-refs.js";
 import { stoppedBy } from "./callbacks.js";
-import { awaitEnd, type EndMode, endActor, limitPending } from "./home-calls.js";
+import { awaitEnd, type EndMode, endActor } from "./home-calls.js";
 import { recordOwnEnd } from "./identity/early-crashes.js";
 import { callLimits, withRestarts } from "./message-limits.js";
 import { createMethods } from "./method-proxy.js";
@@ -148,9 +148,7 @@ async function end(remote: RemoteActor, how: EndMode, drain = false): Promise<vo
 		return task.detached(() => end(remote, how, drain));
 	flushSpawns();
 	recordOwnEnd(remote.id, how === "kill" ? "killed" : "stopped");
-	if (how === "stop" && mayLackNode(remote))
-		await Promise.all([callHere(remote.caller).spawnFn(limitPending, remote.id), remote.address.passed()]);
-	else if (how !== "kill" && mayWait(remote)) await remote.address.passed();
+	if (how !== "kill" && mayWait(remote)) await remote.address.passed();
 	if (how === "drain") await Promise.all((childrenOf.get(remote) ?? [remote]).map(untilArrived));
 	try {
 		// While the actor first starts, its home may not know it yet.
@@ -164,12 +162,6 @@ async function end(remote: RemoteActor, how: EndMode, drain = false): Promise<vo
 		if (!isGone) throw error;
 	}
 }
-
-/** Only the options of `place()` can make a first start wait for a node without a limit. */
-const mayLackNode = (remote: RemoteActor): boolean =>
-	remote.address.address === undefined &&
-	remote.home === undefined &&
-	Object.keys(optionsOfPlacer(remote.caller)).length > 0;
 
 /** The messages that were sent before a stop have to reach the actor first. A restarting actor ends without a new instance. */
 const mayWait = ({ home, address }: RemoteActor): boolean => home === undefined || address.address !== undefined;

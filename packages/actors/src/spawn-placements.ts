@@ -18,8 +18,6 @@ import { isLastNode } from "./identity/node-names.js";
 const MAX_PLACEMENTS_PER_TURN = 64;
 /** How many nodes or threads may disappear while they load the class. */
 const MAX_ATTEMPTS = 3;
-/** How long the stop of an actor waits for the node of its first start. */
-const PENDING_STOP_MS = 30_000;
 
 interface Home {
 	readonly runtime: Runtime;
@@ -88,16 +86,6 @@ export class SpawnPlacements {
 		if (actor?.phase !== "starting" || actor.session !== undefined) return false;
 		// If it has not asked for a node yet, its supervisor may wait for a sibling.
 		return this.#waiting.has(actor) ? this.#stalled.has(actor) : this.#stalled.size > 0;
-	}
-
-	/** @internal Calls `stop` if the actor still waits for a node after PENDING_STOP_MS. */
-	limitPending(id: string, stop: () => void): void {
-		const actor = this.#home.find(id);
-		if (actor?.phase !== "starting") return;
-		const timer = this.#home.clock.schedule(PENDING_STOP_MS, () => {
-			if (this.#waiting.has(actor)) stop();
-		});
-		void actor.changed().then(() => timer.cancel());
 	}
 
 	/** Makes `choose` reject with SKEIN_ACTOR_GONE, if the actor still waits for its node. */

@@ -11,8 +11,7 @@ export const serviceFunctions = {
 	actors: [
 		...under(
 			"skein/actors",
-			"host end-thread make make-all stop-all find end ended-ago watch supervise dead-letter replaced",
-			"is-stalled limit-pending",
+			"host end-thread make make-all stop-all find end ended-ago is-stalled watch supervise dead-letter replaced",
 			"identity seek own activate has-left end-double forget give",
 			"move release count members vacate movable move-losses remains report-tells note-tells",
 			"load-state save-state delete-state compare-stores",
