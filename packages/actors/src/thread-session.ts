@@ -139,7 +139,9 @@ export class ThreadSession implements CellOwner {
 		for (const cell of this.#cells) {
 			if (identityOf(cell.id) === undefined && (!cell.isIdle || cell.timers > 0)) return false;
 		}
-		return fileJobs?.isBusy !== true && process.getActiveResourcesInfo().every((kind) => kind === "MessagePort");
+		// Node lists the request of a blob's read for ever, because it keeps that for the next read.
+		const isPassive = (kind: string): boolean => kind === "MessagePort" || kind === "FileHandleReadWrap";
+		return fileJobs?.isBusy !== true && process.getActiveResourcesInfo().every(isPassive);
 	}
 
 	/** @param id undefined means all actors */

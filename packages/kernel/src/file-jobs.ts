@@ -1,6 +1,6 @@
 /**
  * Counts the calls of `readFile`, `writeFile`, `appendFile` and `cp` in flight in this thread. Node does each in one job, which
- * `process.getActiveResourcesInfo()` leaves out.
+ * `process.getActiveResourcesInfo()` leaves out. It also counts the reads of `openAsBlob`, which Node goes on listing after their end.
  */
 import { platform } from "./platform.js";
 import { realClock } from "./real-world.js";
@@ -18,18 +18,26 @@ export function watchFileJobs(): FileJobs {
 	if (platform.isBun || platform.isDeno) return { isBusy: false, stop: () => undefined };
 	/** When each has started, by its async id. */
 	const jobs = new Map<number, number>();
-	const hook = process.getBuiltinModule("node:async_hooks").createHook({
+	/** The other requests. The read of a blob calls back in its reader, and not under its own id. */
+	const others = new Map<number, number>();
+	const { createHook, executionAsyncResource } = process.getBuiltinModule("node:async_hooks");
+	const hook = createHook({
 		trackPromises: false,
 		init(id, type, _trigger, resource) {
-			if (type === "FSREQCALLBACK" && resource.constructor.name.endsWith("Job")) jobs.set(id, realClock.now());
+			if (type === "FSREQCALLBACK")
+				(resource.constructor.name.endsWith("Job") ? jobs : others).set(id, realClock.now());
 		},
-		before: (id) => void jobs.delete(id),
+		before(id) {
+			if (jobs.delete(id) || others.size === 0 || others.delete(id)) return;
+			if (executionAsyncResource().constructor?.name === "BlobReader") others.delete(others.keys().next().value!);
+		},
 	});
 	hook.enable();
 	return {
 		get isBusy() {
-			for (const [id, since] of jobs) if (realClock.now() - since > MAX_JOB_MS) jobs.delete(id);
-			return jobs.size > 0;
+			for (const requests of [jobs, others])
+				for (const [id, since] of requests) if (realClock.now() - since > MAX_JOB_MS) requests.delete(id);
+			return jobs.size + others.size > 0;
 		},
 		stop: () => void hook.disable(),
 	};

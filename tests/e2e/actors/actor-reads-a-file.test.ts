@@ -2,14 +2,19 @@
 import { expect, it } from "vitest";
 import { userProject } from "../../support/user-project.js";
 
-it("a program does not end while its actor reads files outside of a method", async () => {
+it.each([
+	["files", 'readFile("app.js")'],
+	["the blob of a file", "blob.text()"],
+])("a program ends only when its actor has stopped reading %s outside of a method", async (_, read) => {
 	using project = userProject({
-		"app.js": `import { readFile, writeFile } from "node:fs/promises";
+		"app.js": `import { openAsBlob } from "node:fs";
+import { readFile, writeFile } from "node:fs/promises";
 import { actor, spawnActor } from "skein";
 export class Reader {
 	start() {
 		void (async () => {
-			for (const end = Date.now() + 3_000; Date.now() < end; ) await readFile("app.js");
+			const blob = await openAsBlob("app.js");
+			for (const end = Date.now() + 3_000; Date.now() < end; ) await ${read};
 			await writeFile("done.txt", "done\\n");
 		})();
 	}
