@@ -363,6 +363,22 @@ it("R6 steps that wait, also for such a step, do not delay its repetition", () =
 		{ runs: 1, faults: false },
 	));
 
+const buysAndShips = distributed({ idempotent: true }, () => {
+	const bought = step("buy", () => askTwice().then(() => (uses += 1)));
+	return step("ship", () => new Promise((resolve, reject) => void bought.then(resolve, reject)));
+});
+
+it("R6 a step that awaits such a step in a way that is not seen delays its repetition by 30 s", () =>
+	explore(
+		async ({ cluster }) => {
+			[other, uses] = ["", 0];
+			const run = await durable({ retries: 0 }).spawnFn(buysAndShips);
+			await (await stopOther(cluster)).stopped;
+			expect(await Promise.race([run.result(), pause(45_000)])).toBe(1);
+		},
+		{ runs: 1, faults: false },
+	));
+
 const lingers = distributed(() => pause(40_000));
 const misuses = distributed({ idempotent: true }, () =>
 	step("add", () => {
@@ -389,4 +405,31 @@ it("R6 an actor that its step has stopped fails the run after one repetition dur
 			expect(uses).toBe(3);
 		},
 		{ nodes: 2, runs: 1, faults: false },
+	));
+
+const alwaysMisses = distributed({ idempotent: true }, () =>
+	step("add", async () => {
+		uses += 1;
+		await pause(5_000);
+		throw new SkeinError("SKEIN_ACTOR_GONE", "the step has stopped it");
+	}),
+);
+
+it("R6 a step that always throws such an error is repeated ten times while other nodes keep stopping", () =>
+	explore(
+		async ({ cluster }) => {
+			uses = 0;
+			const others = numbers(13).map((_, at) => `node-${at + 2}`);
+			const addTaints = [{ key: "spare", effect: "NoSchedule" }] as const;
+			for (const node of others) await cluster.program.changeNode(node, { addTaints });
+			const run = await durable({ retries: 0 }).spawnFn(alwaysMisses);
+			let hasFailed = false;
+			const failed = run.result().catch(({ code }: SkeinError) => (hasFailed = code === "SKEIN_ACTOR_GONE"));
+			for (const [stops, node] of others.entries()) {
+				while (uses <= stops && !hasFailed) await pause(100);
+				await cluster.runtimeOf(node)!.shutdown();
+			}
+			expect([await failed, uses]).toEqual([true, 11]);
+		},
+		{ nodes: 14, runs: 1, faults: false },
 	));

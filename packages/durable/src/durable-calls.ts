@@ -5,7 +5,7 @@
 import { callTracing, realDate, SkeinError } from "@skein/kernel";
 import { callAt, currentCaller, currentService, currentTask, distributed } from "@skein/runtime/seam";
 import type { DurableService } from "./durable-service.js";
-import { isLeaving } from "./is-stop-error.js";
+import { isLeaving, MAX_CORDONS } from "./is-stop-error.js";
 import { findClaimer } from "./journal/remote-slot.js";
 import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import { callableBy, checkedRun, retryFor } from "./run-access.js";
@@ -210,7 +210,8 @@ export const durableCalls = {
 	isNodeLeaving: distributed(
 		{ id: "skein/durable/is-node-leaving", ...origin },
 		(cordons: number, since: number): boolean =>
-			isLeaving(service().runtime!.nodes()[0], cordons) || service().stops!.hasStoppedSince(since),
+			isLeaving(service().runtime!.nodes()[0], cordons) ||
+			(cordons < MAX_CORDONS && service().stops!.hasStoppedSince(since)),
 	),
 	cancel: distributed({ id: "skein/durable/cancel", ...origin }, (id: string): Promise<boolean> => {
 		const request = {};

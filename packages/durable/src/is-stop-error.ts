@@ -9,8 +9,8 @@ const CODES: readonly ErrorCode[] = [
 ];
 /** Causes may form a cycle. */
 const MAX_CAUSES = 10;
-/** A run that tolerates a cordon may throw such an error on the same node each time. */
-const MAX_CORDONS = 10;
+/** A run may throw such an error each time: on a cordoned node that it tolerates, or while other nodes keep stopping. */
+export const MAX_CORDONS = 10;
 
 /** Whether the error, or one of its causes, is of that kind. On a node that is leaving, it is no outcome of a step or run. */
 export function isStopError(error: unknown): boolean {

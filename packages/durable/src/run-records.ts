@@ -44,7 +44,7 @@ export interface RunHead {
 	readonly worksAside?: true;
 	/** How often it was moved to another thread for lack of progress, since it last waited or failed. */
 	readonly stalls?: number;
-	/** How often it was interrupted on a cordoned node, since it last waited or failed. Counted only if it has tolerations. */
+	/** How often it was interrupted on a node to which it may return, since it last waited or failed: by a cordon that it tolerates, or by another node's stop. */
 	readonly cordons?: number;
 	/** How many attempts have failed. Absent if none has. */
 	readonly failures?: number;

@@ -111,7 +111,9 @@ export function storeFailure(
 }
 
 function interrupt(attempt: Attempt, node: string | undefined): Promise<void> {
-	const mayReturn = attempt.hasTolerations && isOnlyCordoned(findNode(attempt.host, node));
+	const view = findNode(attempt.host, node);
+	// If its own node stays, the stop of another one has interrupted it.
+	const mayReturn = !isLeaving(view) || (attempt.hasTolerations && isOnlyCordoned(view));
 	const counted = mayReturn ? { cordons: (attempt.run.head.cordons ?? 0) + 1 } : {};
 	return attempt.putBack({ attempts: attempt.number + 1, ...counted });
 }

@@ -21,7 +21,7 @@ import type { Execution } from "./execution.js";
 import { findFollowed } from "./own-work.js";
 import { cancelledRun } from "./run-facts.js";
 import { warnOfBlockedSteps, warnOfOverdueSteps } from "./run-warnings.js";
-import { interruptIfLeaving, StepInterruptions } from "./step-interruptions.js";
+import { INTERRUPTED_GRACE_MS, interruptIfLeaving, StepInterruptions } from "./step-interruptions.js";
 import { stepWatch } from "./step-watch.js";
 import { failure, idOf, type Outcome, success } from "./stored-journal.js";
 
@@ -160,10 +160,12 @@ export class RunSteps {
 		task.clock.schedule(BLOCKED_CHECK_MS, () => this.abandonBlocked(checks + 1));
 	}
 
-	/** The node may keep running, so no grace period would end the steps that wait. */
+	/** The node may keep running, so no grace period would end the steps that wait, or that await the interrupted one. */
 	#abandonWaiting(): void {
-		this.#execution.journal.abandonWaiting();
+		const { journal, task } = this.#execution;
+		journal.abandonWaiting();
 		this.abandonBlocked();
+		task.clock.schedule(INTERRUPTED_GRACE_MS, () => task.isOver || this.abandon());
 	}
 
 	#innerOutcome(step: Step, result: Promise<unknown>): Promise<Outcome> {

@@ -7,6 +7,8 @@ import type { Execution } from "./execution.js";
 
 /** For each step. A function that has stored such an error may throw it at every call. */
 const MAX_INTERRUPTIONS = 5;
+/** How long the other steps of an interrupted run may take. They have got their signals, as at a shutdown. */
+export const INTERRUPTED_GRACE_MS = 30_000;
 
 export class StepInterruptions {
 	#counts: Map<string, number> | undefined;
