@@ -1,5 +1,16 @@
 // Tests spawned actors for which there is no node at present.
-import { actor, currentActor, killActor, place, spawnActor, stopActor, supervise, tell, watchActor } from "skein";
+import {
+	actor,
+	currentActor,
+	currentTask,
+	killActor,
+	place,
+	spawnActor,
+	stopActor,
+	supervise,
+	tell,
+	watchActor,
+} from "skein";
 import { explore } from "skein/testing";
 import { expect, it, vi } from "vitest";
 import { numbers, pause } from "./promises/notes.js";
@@ -155,6 +166,9 @@ class Register {
 		this.#notes += 1;
 		return this.#notes;
 	}
+	where(): string {
+		return currentTask().node;
+	}
 }
 
 it.for([
@@ -177,6 +191,29 @@ it.for([
 		expect(await register.note()).toBe(2);
 	}, ONE_NODE),
 );
+
+it("a call does not time out because an actor of another supervisor waits for a cordoned node", () =>
+	explore(
+		async ({ cluster }) => {
+			const on = (role: string) => place().withNodeSelector({ role });
+			for (const [at, role] of ["one", "tree", "tree"].entries())
+				await cluster.program.changeNode(`node-${at + 1}`, { setLabels: { role } });
+			const stalled = on("one").spawnActor(Greeter);
+			await stalled.greet();
+			const children = { slow: [Register, 10_000], next: [Register] } as const;
+			const { slow, next } = on("tree")
+				.withTimeout("2s")
+				.supervise({ strategy: "restForOne", restart: RESTART, children }).children;
+			await next.note();
+			await cluster.program.changeNode("node-1", { addTaints: taintsOf(CORDON) });
+			await pause(10_000);
+			await cluster.runtimeOf(await slow.where())!.shutdown({ grace: "1s" });
+			await pause(1_000);
+			expect(await next.note()).toBe(1);
+			killActor(stalled);
+		},
+		{ ...ONE_NODE, nodes: 3 },
+	));
 
 it("a call waits for a restart that has a node, and takes longer than its timeout", () =>
 	explore(async ({ cluster }) => {

@@ -72,6 +72,8 @@ export class HomeActor {
 	hasStrictSupervisor = false;
 	/** True if its supervisor may stop other children when it exits. */
 	stopsSiblings = false;
+	/** For a supervised actor, the id of the supervisor at the top of its tree. */
+	tree: string | undefined = undefined;
 	/** Set if this is a supervisor. */
 	supervisor: Supervisor | undefined = undefined;
 	/** Most actors have one watcher, which needs no set. */

@@ -84,8 +84,9 @@ export class SpawnPlacements {
 	isStalled(id: string): boolean {
 		const actor = this.#home.find(id);
 		if (actor?.phase !== "starting" || actor.session !== undefined) return false;
-		// If it has not asked for a node yet, its supervisor may wait for a sibling.
-		return this.#waiting.has(actor) ? this.#stalled.has(actor) : this.#stalled.size > 0;
+		if (this.#waiting.has(actor) || actor.tree === undefined) return this.#stalled.has(actor);
+		// It has not asked for a node yet, because its supervisor may wait for a sibling.
+		return this.#stalled.values().some(({ tree }) => tree === actor.tree);
 	}
 
 	/** Makes `choose` reject with SKEIN_ACTOR_GONE, if the actor still waits for its node. */

@@ -37,7 +37,7 @@ export async function startSupervisor(
 	request: SupervisorRequest,
 ): Promise<void> {
 	const record = home.add({ id, entry: "skein/supervisor", module: undefined, words: placement }, []);
-	const supervisor = buildSupervisor(home, placement, request);
+	const supervisor = buildSupervisor(home, record, request);
 	record.supervisor = supervisor;
 	try {
 		await supervisor.start((end) => home.end(record, end));
@@ -50,13 +50,14 @@ export async function startSupervisor(
 
 function buildSupervisor(
 	home: ActorHome,
-	placement: PlacerOptions,
+	top: HomeActor,
 	{ strategy, rule, restart, children }: SupervisorRequest,
 ): Supervisor {
 	const build = (child: ChildRequest | SupervisorRequest): SupervisedChild => {
-		if ("children" in child) return buildSupervisor(home, placement, child);
+		if ("children" in child) return buildSupervisor(home, top, child);
 		const { id, entry, module, args } = child;
-		const actor = home.add({ id, entry, module, words: placement }, args);
+		const actor = home.add({ id, entry, module, words: top.request.words }, args);
+		actor.tree = top.request.id;
 		actor.hasStrictSupervisor = rule.limit === 0;
 		actor.stopsSiblings = children.length > 1 && (strategy !== "oneForOne" || rule.limit === 0);
 		return new ActorChild(home, actor, child);
