@@ -54,7 +54,7 @@ describe("access", () => {
 		expect([call.mock.calls.length, listeners.size]).toEqual([0, 1]);
 		allowed.clear();
 		socket.destroy();
-		await expect(Array.fromAsync(events)).rejects.toMatchObject({ status: 401 });
+		await expect(events[Symbol.asyncIterator]().next()).rejects.toMatchObject({ status: 401 });
 		expect(listeners.size).toBe(0);
 	});
 
