@@ -10,7 +10,7 @@ interface Omitted {
 
 /** What the page leaves out, by the names of its markers. A peer's own result is roughly implied by the ratio. */
 const OMITTED = {
-	map: { columns: ["its figure"], rows: /numbers|rising|without the reads|peak memory|0\.3\.0/ },
+	map: { columns: ["its figure"], rows: /numbers|rising|1 KB|without the reads|peak memory|0\.3\.0/ },
 	datasets: { columns: ["its figure"], rows: /files, time/ },
 	calls: { columns: ["its figure"] },
 	messages: { columns: ["0.3.0"] },
@@ -18,7 +18,7 @@ const OMITTED = {
 	sockets: { columns: ["plain `ws`"] },
 	durable: {
 		columns: ["CPU time per run", "its figure", "its CPU time"],
-		rows: /^three.*concurrency 256.*DBOS|000 runs|Temporal/,
+		rows: /concurrency 256.*DBOS|000 runs|Temporal/,
 	},
 	starts: { columns: ["its figure"] },
 } satisfies Record<string, Omitted>;
