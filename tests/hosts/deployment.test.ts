@@ -200,7 +200,10 @@ it("the unit for systemd starts a node that reports its status, and reloads its 
 	const [host] = makeMachines();
 	const written = [...read("skein.env").matchAll(/^(\w+)=(.*)$/gm)].map(([, key, value]) => [key, value]);
 	const env = { ...process.env, ...Object.fromEntries(written), SKEIN_SECRET: SECRET, NOTIFY_SOCKET: socket };
-	const [program, args] = host!.command(...unit.get("ExecStart")!.split(" "));
+	// The machine's own Node.js may be another one than that of the tests.
+	const [program, args] = host!.command(
+		...unit.get("ExecStart")!.replace("/usr/bin/node", process.execPath).split(" "),
+	);
 	const node = spawn(program, args, {
 		cwd: image.folder,
 		env: { ...env, WATCHDOG_USEC: "1000000" },

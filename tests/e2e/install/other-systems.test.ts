@@ -66,3 +66,9 @@ it.each([
 	const { code, stderr } = await runCommand(process.execPath, [CLI, ...args.split(" ")], options);
 	expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining(reason) });
 });
+
+it("the command names a Node.js that is too old", async () => {
+	const old = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "22.1.0" })';
+	const { stderr } = await runCommand(process.execPath, ["--import", old, CLI, "--version"]);
+	expect(stderr).toBe(`skein: Node.js 26 or newer is required, but ${process.execPath} is 22.1.0\n`);
+});
