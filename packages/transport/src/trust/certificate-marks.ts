@@ -5,6 +5,7 @@
 import { createHash, type KeyObject, type X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { domainToASCII } from "node:url";
+import { loadTls } from "./trust.js";
 
 /** Certificates do not change, and a list is compared with those of all links again and again. */
 const known = new WeakMap<X509Certificate, readonly string[]>();
@@ -13,6 +14,8 @@ export function marksOf(certificate: X509Certificate): readonly string[] {
 	let marks = known.get(certificate);
 	if (marks === undefined) {
 		const { uris, hosts, addresses } = namesOf(certificate);
+		// If `toLegacyObject` is the first to load `node:tls`, Node.js leaves that module without `createSecureContext`.
+		loadTls();
 		const { subject } = certificate.toLegacyObject();
 		const commonNames = [subject?.CN ?? []].flat() as string[];
 		const wildcards = hosts.map((host) => host.replace(/^[^.]+/, "*"));
