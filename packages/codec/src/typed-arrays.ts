@@ -6,7 +6,9 @@
  * Elements are sent in the byte order of the machine, and every machine that Node supports for this package is
  * little-endian.
  */
+
 import { types } from "node:util";
+import { Float16 } from "@skein/kernel";
 import { isAttached, isSentByCopy, readAttachedRange, writeAttachedBuffer, writeAttachedView } from "./attached.js";
 import type { Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
@@ -47,7 +49,7 @@ const viewKinds: readonly ViewKind[] = [
 	viewKind(Float64Array),
 	viewKind(BigUint64Array),
 	viewKind(BigInt64Array),
-	viewKind(Float16Array),
+	viewKind(Float16),
 ];
 
 /** 0.3.0 rejects this kind and later ones. */

@@ -260,7 +260,7 @@ export {
 	toUrlPath,
 	withSlashes,
 } from "./paths.js";
-export { isAlive, platform, readProc, readProcessStat } from "./platform.js";
+export { Float16, isAlive, platform, readProc, readProcessStat } from "./platform.js";
 export { KeepAlive, keepAliveUntil, MAX_TIMER_MS, realClock, realDate, realRandom } from "./real-world.js";
 export { announceConsumer, consumersStarted, RESERVE, type ReservedInput, reserveInput } from "./reserve-input.js";
 export { mayBeOpen, retryWhileOpen, retryWhileOpenSync } from "./retry-while-open.js";

@@ -22,6 +22,16 @@ export const platform = {
 	hasSharedClock: !("Bun" in globalThis || "Deno" in globalThis),
 };
 
+/** `Float16Array`. In a runtime that lacks it, only the use of such an array fails, and not the import of Skein. */
+export const Float16: Float16ArrayConstructor =
+	globalThis.Float16Array ??
+	(class extends Uint16Array {
+		constructor() {
+			super(0);
+			throw new TypeError("this runtime has no Float16Array; use Node.js 26 or newer");
+		}
+	} as never);
+
 /** Reads a file below `/proc`. Undefined if its process has ended or is hidden, and on other systems than Linux. */
 export function readProc(path: string): string | undefined {
 	if (!platform.isLinux) return undefined;

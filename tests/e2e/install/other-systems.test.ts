@@ -72,3 +72,11 @@ it("the command names a Node.js that is too old", async () => {
 	const { stderr } = await runCommand(process.execPath, ["--import", old, CLI, "--version"]);
 	expect(stderr).toBe(`skein: Node.js 26 or newer is required, but ${process.execPath} is 22.1.0\n`);
 });
+
+it("a runtime without Float16Array runs programs that use none", async () => {
+	const without = "data:text/javascript,delete globalThis.Float16Array";
+	const code = 'await import("skein"); await import("skein/gateway"); console.log("loaded")';
+	expect(await project.node("--import", without, "--input-type=module", "-e", code)).toMatchObject({
+		stdout: "loaded\n",
+	});
+});

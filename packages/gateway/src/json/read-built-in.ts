@@ -1,5 +1,5 @@
 /** Reads built-in types that JSON cannot represent, from a string or an array. */
-import { isTemporalName, type TemporalName, temporalClass, temporalNameOf } from "@skein/kernel";
+import { Float16, isTemporalName, type TemporalName, temporalClass, temporalNameOf } from "@skein/kernel";
 import { type BuiltInName, temporalExamples } from "@skein/macros/types";
 import { LongInteger, readBigint, withNumber } from "./parse-json.js";
 import type { ReadState } from "./read-state.js";
@@ -148,7 +148,7 @@ const builtInForms: Readonly<Record<Exclude<BuiltInName, TemporalName>, BuiltInF
 	Int16Array: numbers("Int16Array", Int16Array, true),
 	Uint32Array: numbers("Uint32Array", Uint32Array, true),
 	Int32Array: numbers("Int32Array", Int32Array, true),
-	Float16Array: numbers("Float16Array", Float16Array, false),
+	Float16Array: numbers("Float16Array", Float16, false),
 	Float32Array: numbers("Float32Array", Float32Array, false),
 	Float64Array: numbers("Float64Array", Float64Array, false),
 	BigUint64Array: bigints("BigUint64Array", BigUint64Array),

@@ -3,7 +3,7 @@
  * and typed arrays may be sent out of band, in both directions.
  */
 import { hasCycle } from "@skein/codec";
-import { SkeinError, temporalNameOf, warnOnce } from "@skein/kernel";
+import { Float16, SkeinError, temporalNameOf, warnOnce } from "@skein/kernel";
 import type { TypeModel } from "@skein/macros/types";
 
 /** Whether `JSON.stringify` alone writes all values of the type correctly. */
@@ -127,7 +127,7 @@ export const bufferTypes = {
 	Int16Array,
 	Uint32Array,
 	Int32Array,
-	Float16Array,
+	Float16Array: Float16,
 	Float32Array,
 	Float64Array,
 	BigUint64Array,
@@ -150,7 +150,7 @@ export function findBuffer(json: unknown, buffers: readonly Uint8Array[]): Buffe
 
 /** Appends the value's bytes to `buffers`, and returns its placeholder. Clients know no Float16Array. */
 export function takeBuffer(view: BufferView, buffers: Buffer[]): object {
-	const value = view instanceof Float16Array ? new Float32Array(view) : view;
+	const value = view instanceof Float16 ? new Float32Array(view) : view;
 	buffers.push(Buffer.from(value.buffer, value.byteOffset, value.byteLength));
 	return { "@buffer": buffers.length - 1, type: typeNameOf(value) };
 }

@@ -3,7 +3,7 @@
  * self-describing: a value that JSON cannot represent is an object with one marker, such as
  * `{"@date": "2024-05-01T10:00:00.000Z"}`. Bytes and typed arrays are sent out of band.
  */
-import { SkeinError, temporalNameOf } from "@skein/kernel";
+import { Float16, SkeinError, temporalNameOf } from "@skein/kernel";
 import type { Value } from "../generated/skein/gateway/v1/gateway.js";
 import {
 	type BufferView,
@@ -43,7 +43,7 @@ export function writeExact(value: unknown, find?: FindMemory): ExactValue {
 	const buffers: Buffer[] = [];
 	const used = new Map<string, ValueMemory & { readonly index: number }>();
 	const refer = (view: BufferView): object | undefined => {
-		const memory = view instanceof Float16Array ? undefined : find?.(view.buffer);
+		const memory = view instanceof Float16 ? undefined : find?.(view.buffer);
 		if (memory === undefined) return undefined;
 		const { index = used.size } = used.get(memory.id) ?? {};
 		used.set(memory.id, { ...memory, index });
