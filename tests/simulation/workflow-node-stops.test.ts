@@ -433,3 +433,30 @@ it("R6 a step that always throws such an error is repeated ten times while other
 		},
 		{ nodes: 14, runs: 1, faults: false },
 	));
+
+const missesTenTimes = distributed({ idempotent: true }, () =>
+	orRefund(async () => {
+		if ((uses += 1) > 10) return credit();
+		await pause(5_000);
+		throw new SkeinError("SKEIN_ACTOR_GONE", "the actor has ended with its node");
+	}),
+);
+
+it("R6 after ten stops of other nodes, a cordon of its own node still does not fail a step", () =>
+	explore(
+		async ({ cluster }) => {
+			uses = 0;
+			const others = numbers(10).map((_, at) => `node-${at + 2}`);
+			const addTaints = [{ key: "spare", effect: "NoSchedule" }] as const;
+			for (const node of others) await cluster.program.changeNode(node, { addTaints });
+			const run = await durable({ retries: 0 }).spawnFn(missesTenTimes);
+			for (const [stops, node] of others.entries()) {
+				while (uses <= stops) await pause(100);
+				await cluster.runtimeOf(node)!.shutdown();
+			}
+			while (uses <= 10) await pause(100);
+			await waitOutCordon(cluster, run);
+			expect(await run.result()).toBe(5);
+		},
+		{ nodes: 11, runs: 1, faults: false },
+	));

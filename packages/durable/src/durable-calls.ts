@@ -5,7 +5,7 @@
 import { callTracing, realDate, SkeinError } from "@skein/kernel";
 import { callAt, currentCaller, currentService, currentTask, distributed } from "@skein/runtime/seam";
 import type { DurableService } from "./durable-service.js";
-import { isLeaving, MAX_CORDONS } from "./is-stop-error.js";
+import { isLeaving, MAX_REPEATS } from "./is-stop-error.js";
 import { findClaimer } from "./journal/remote-slot.js";
 import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import { callableBy, checkedRun, retryFor } from "./run-access.js";
@@ -209,9 +209,9 @@ export const durableCalls = {
 	/** Whether this node is leaving, or another one has stopped since that time. */
 	isNodeLeaving: distributed(
 		{ id: "skein/durable/is-node-leaving", ...origin },
-		(cordons: number, since: number): boolean =>
+		(cordons: number, stops: number, since: number): boolean =>
 			isLeaving(service().runtime!.nodes()[0], cordons) ||
-			(cordons < MAX_CORDONS && service().stops!.hasStoppedSince(since)),
+			(stops < MAX_REPEATS && service().stops!.hasStoppedSince(since)),
 	),
 	cancel: distributed({ id: "skein/durable/cancel", ...origin }, (id: string): Promise<boolean> => {
 		const request = {};

@@ -9,8 +9,8 @@ const CODES: readonly ErrorCode[] = [
 ];
 /** Causes may form a cycle. */
 const MAX_CAUSES = 10;
-/** A run may throw such an error each time: on a cordoned node that it tolerates, or while other nodes keep stopping. */
-export const MAX_CORDONS = 10;
+/** A run may throw such an error each time: on a cordoned node that it tolerates, or while other nodes keep stopping. Each cause has this limit. */
+export const MAX_REPEATS = 10;
 
 /** Whether the error, or one of its causes, is of that kind. On a node that is leaving, it is no outcome of a step or run. */
 export function isStopError(error: unknown): boolean {
@@ -24,4 +24,4 @@ export const isOnlyCordoned = (node: NodeView | undefined): boolean => node?.dra
 
 /** Whether the node is stopping, cordoned or gone. @param cordons how often a cordon has interrupted the run */
 export const isLeaving = (node: NodeView | undefined, cordons = 0): boolean =>
-	node === undefined || node.draining || (isCordoned(node) && cordons < MAX_CORDONS);
+	node === undefined || node.draining || (isCordoned(node) && cordons < MAX_REPEATS);

@@ -44,8 +44,10 @@ export interface RunHead {
 	readonly worksAside?: true;
 	/** How often it was moved to another thread for lack of progress, since it last waited or failed. */
 	readonly stalls?: number;
-	/** How often it was interrupted on a node to which it may return, since it last waited or failed: by a cordon that it tolerates, or by another node's stop. */
+	/** How often it was interrupted by a cordon that it tolerates, since it last waited or failed. */
 	readonly cordons?: number;
+	/** The same for the stops of other nodes. */
+	readonly stops?: number;
 	/** How many attempts have failed. Absent if none has. */
 	readonly failures?: number;
 	/** How many attempts have begun. Absent in records older than 0.2.0, where it is the same as `failures`. */
@@ -179,6 +181,7 @@ export const shownHead = ({
 	worksAside,
 	stalls,
 	cordons,
+	stops,
 	trace,
 	...head
 }: RunHead): RunHead => head;

@@ -112,10 +112,12 @@ export function storeFailure(
 
 function interrupt(attempt: Attempt, node: string | undefined): Promise<void> {
 	const view = findNode(attempt.host, node);
+	const { cordons = 0, stops = 0 } = attempt.run.head;
+	const attempts = attempt.number + 1;
 	// If its own node stays, the stop of another one has interrupted it.
-	const mayReturn = !isLeaving(view) || (attempt.hasTolerations && isOnlyCordoned(view));
-	const counted = mayReturn ? { cordons: (attempt.run.head.cordons ?? 0) + 1 } : {};
-	return attempt.putBack({ attempts: attempt.number + 1, ...counted });
+	if (!isLeaving(view, cordons)) return attempt.putBack({ attempts, stops: stops + 1 });
+	const mayReturn = attempt.hasTolerations && isOnlyCordoned(view);
+	return attempt.putBack(mayReturn ? { attempts, cordons: cordons + 1 } : { attempts });
 }
 
 async function suspend(attempt: Attempt, parked: Parked, node: string | undefined): Promise<void> {
@@ -141,7 +143,8 @@ const findNode = ({ runtime }: ClaimingNode, node: string | undefined): NodeView
 	runtime.nodes().find(({ name }) => name === node);
 
 /** Drops the fields that are stale once the function has reached its end or a wait. */
-const cleared = ({ lost, problem, needsNode, home, worksAside, stalls, cordons, ...head }: RunHead): RunHead => head;
+const cleared = ({ lost, problem, needsNode, home, worksAside, stalls, cordons, stops, ...head }: RunHead): RunHead =>
+	head;
 
 /** The head after `continueAsNew`. The new arguments come from today's code, and fit its contract. */
 function restarted(before: RunHead, entry: RegisteredFunction | string): RunHead {

@@ -3,7 +3,9 @@ import { type Duration, type Fence, isSkeinError, SkeinError } from "@skein/kern
 import type { RunHead } from "../run-records.js";
 
 export interface RunFacts
-	extends Partial<Pick<RunHead, "key" | "generation" | "restarts" | "steps" | "onCancel" | "stalls" | "cordons">> {
+	extends Partial<
+		Pick<RunHead, "key" | "generation" | "restarts" | "steps" | "onCancel" | "stalls" | "cordons" | "stops">
+	> {
 	/** The token with which the function was suspended, if it may still be in memory. */
 	readonly resumes?: number;
 	/** `durable.idle` in milliseconds, unless it is the default. */
@@ -45,13 +47,13 @@ export function writeFacts(
 	isNew: boolean,
 	configuredTimeout?: Duration,
 ): Pick<Fence, "facts" | "needsFacts" | "thread"> {
-	const { generation, restarts, steps, onCancel, home, worksAside, stalls, cordons } = head;
+	const { generation, restarts, steps, onCancel, home, worksAside, stalls, cordons, stops } = head;
 	const isPlain = head.hasOwnKey === true && (head.parent ?? head.attempts ?? steps ?? onCancel) === undefined;
 	if (isPlain && idle === DEFAULT_IDLE_MS && configuredTimeout === undefined)
 		return isNew ? { facts: '{"isNew":true}' } : {};
 	const facts = JSON.stringify({
 		key: head.hasOwnKey === true && head.parent === undefined ? undefined : head.key,
-		...{ generation, restarts, steps, onCancel, worksAside, stalls, cordons, configuredTimeout },
+		...{ generation, restarts, steps, onCancel, worksAside, stalls, cordons, stops, configuredTimeout },
 		isNew: isNew || undefined,
 		resumes: home?.token,
 		idle: idle === DEFAULT_IDLE_MS ? undefined : idle,

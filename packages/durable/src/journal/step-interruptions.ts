@@ -27,7 +27,7 @@ export class StepInterruptions {
  * since the function began. A replay begins later, so the same stop does not interrupt it again. Returns whether it has fired.
  */
 export async function interruptIfLeaving({ task, facts, begunAt }: Execution): Promise<boolean> {
-	const ask = () => spawnBlocking(durableCalls.isNodeLeaving, facts.cordons ?? 0, begunAt);
+	const ask = () => spawnBlocking(durableCalls.isNodeLeaving, facts.cordons ?? 0, facts.stops ?? 0, begunAt);
 	const isLeaving = await task.detached(ask).outcome();
 	// A node that does not respond has closed.
 	if (task.isInterrupted || (isLeaving.status === "ok" && !isLeaving.value)) return false;
