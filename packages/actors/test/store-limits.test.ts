@@ -26,6 +26,7 @@ const ACCOUNT = "accounts { A { jetstream { max_file: 1M }, users: [{ user: a, p
 it.for([
 	["the server", ""],
 	["an account", ACCOUNT],
+	["a bucket whose account requires one", ACCOUNT.replace("1M", "40M, max_bytes_required: true")],
 ] as const)("NATS: a save beyond the storage limit of %s is marked", async ([, configuration], context) => {
 	const nats = await startNatsServer({ configuration });
 	onTestFinished(() => nats.stop());

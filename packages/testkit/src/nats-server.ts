@@ -72,13 +72,13 @@ export async function startNatsServer(options: NatsServerOptions = {}): Promise<
 }
 
 /** Three servers, called `s0`, `s1` and `s2`, that form a cluster. They choose a leader some moments later. */
-export async function startNatsCluster(program?: string): Promise<NatsServer[]> {
+export async function startNatsCluster(program?: string, configuration = ""): Promise<NatsServer[]> {
 	const addresses = await Promise.all([0, 1, 2].map(async () => `127.0.0.1:${await freePort()}`));
 	const routes = addresses.map((address) => `"nats://${address}"`).join(", ");
 	return Promise.all(
 		addresses.map((address, at) => {
-			const configuration = `server_name: s${at}\ncluster { name: c, listen: "${address}", routes: [${routes}] }`;
-			return startNatsServer({ program, configuration });
+			const cluster = `server_name: s${at}\ncluster { name: c, listen: "${address}", routes: [${routes}] }`;
+			return startNatsServer({ program, configuration: `${cluster}\n${configuration}` });
 		}),
 	);
 }

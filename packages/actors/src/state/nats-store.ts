@@ -127,10 +127,14 @@ function openBucket(connection: NatsConnection): Promise<KV> {
 	const buckets = new Kvm(jetstream(connection));
 	// In a cluster any replica serves a direct request, also one that lacks the last write. The leader has all of them.
 	const reading = connection.info?.cluster === undefined ? {} : { allow_direct: false };
-	return replicated(connection, (replicas) => buckets.create(BUCKET, { history: 1, replicas, ...reading }));
+	return replicated(connection, (replicas, size) =>
+		buckets.create(BUCKET, { history: 1, replicas, ...size, ...reading }),
+	);
 }
 
-const isFull = (error: unknown): boolean => error instanceof JetStreamApiError && FULL_CODES.includes(error.code);
+/** The code for the limit of a bucket also stands for other failures. */
+const isFull = (error: unknown): boolean =>
+	error instanceof JetStreamApiError && (FULL_CODES.includes(error.code) || error.message === "maximum bytes exceeded");
 
 /** The names of the client's errors for requests that no server has responded to. */
 const NO_RESPONSE = /^(?:TimeoutError|RequestError|ClosedConnectionError|NoResponders(?:Error)?|JetStreamNotEnabled)$/;

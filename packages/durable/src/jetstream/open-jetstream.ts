@@ -1,6 +1,14 @@
 /** Connects to a JetStream server, and creates the streams of the queue if they are missing. */
-import { AckPolicy, JetStreamApiError, jetstreamManager, RetentionPolicy } from "@nats-io/jetstream";
+import {
+	AckPolicy,
+	DiscardPolicy,
+	JetStreamApiError,
+	jetstreamManager,
+	RetentionPolicy,
+	type StreamConfig,
+} from "@nats-io/jetstream";
 import type { NatsConnection } from "@nats-io/transport-node";
+import { warnOnce } from "@skein/kernel";
 import { replicated } from "@skein/runtime/seam";
 import type { RunStore } from "../run-store.js";
 import { queueDrain } from "./queue-drain.js";
@@ -13,6 +21,8 @@ const NS_PER_MS = 1e6;
 const NAME_IN_USE = 10_058;
 const FAILED_RETENTION_MS = 30 * 24 * 3_600_000;
 const LIMITS_RETENTION_MS = 400 * 24 * 3_600_000;
+/** A stream that reaches a size limit must refuse new records. The server's default is to delete the oldest. */
+const STREAM_DEFAULTS = { max_msgs_per_subject: 1, allow_direct: true, discard: DiscardPolicy.New };
 
 export async function openJetStream(connection: NatsConnection, options: QueueOptions): Promise<RunStore> {
 	try {
@@ -28,14 +38,19 @@ export async function openJetStream(connection: NatsConnection, options: QueueOp
 export async function openQueue(connection: NatsConnection, options: QueueOptions): Promise<RunQueue> {
 	const manager = await jetstreamManager(connection);
 	const add = async (of: StreamName, more: object): Promise<void> => {
-		const stream = { name: STREAMS[of], subjects: [`skein.${of}.*`], max_msgs_per_subject: 1, allow_direct: true };
+		// An account at its limits refuses to add even a stream that exists. If the server cannot show it, adding it reports the cause.
+		const existing = await manager.streams.info(STREAMS[of]).catch((error: unknown) => {
+			if (!(error instanceof JetStreamApiError)) throw error;
+		});
+		if (existing !== undefined) return warnIfDiscarding(existing.config);
+		const stream = { name: STREAMS[of], subjects: [`skein.${of}.*`], ...STREAM_DEFAULTS, ...more };
 		try {
-			await replicated(connection, (copies) => manager.streams.add({ ...stream, ...more, num_replicas: copies }));
+			await replicated(connection, (copies, size) => manager.streams.add({ ...stream, ...size, num_replicas: copies }));
 		} catch (error) {
 			if (!(error instanceof JetStreamApiError && error.code === NAME_IN_USE)) throw error;
 		}
 	};
-	await add("runs", { retention: RetentionPolicy.Workqueue, discard: "new", discard_new_per_subject: true });
+	await add("runs", { retention: RetentionPolicy.Workqueue, discard_new_per_subject: true });
 	await add("ends", {
 		max_age: options.keep * NS_PER_MS,
 		republish: { src: "skein.ends.*", dest: "skein.ended.{{wildcard(1)}}" },
@@ -73,4 +88,10 @@ export async function openQueue(connection: NatsConnection, options: QueueOption
 	const queue = new RunQueue(connection, manager, { ...options, lease });
 	await queueDrain.follow(queue);
 	return queue;
+}
+
+function warnIfDiscarding({ name, discard, max_bytes: bytes, max_msgs: records }: StreamConfig): void {
+	if (discard === DiscardPolicy.New || (bytes < 1 && records < 1)) return;
+	const what = `workflows: the NATS stream ${name} deletes its oldest records when it reaches its limit, which can lose runs`;
+	warnOnce(`${what}; correct that with \`nats stream edit ${name} --discard new\``);
 }

@@ -261,8 +261,8 @@ export class RunQueue {
 	/** Creates the object store when it is needed for the first time. */
 	#values(kind: ValueKind): Promise<ObjectStore> {
 		const ttl = kind === "results" ? this.keep * NS_PER_MS : 0;
-		return replicated(this.connection, (replicas) =>
-			new Objm(this.connection).create(`skein-${kind}`, { ttl, replicas }),
+		return replicated(this.connection, (replicas, size) =>
+			new Objm(this.connection).create(`skein-${kind}`, { ttl, replicas, ...size }),
 		);
 	}
 }

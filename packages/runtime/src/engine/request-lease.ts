@@ -35,7 +35,9 @@ export async function requestLease(options: SplitLeaseOptions, claim: LeaseClaim
 		const life = TTL_FACTOR * detectionMs;
 		// All records of a bucket have the same time to live.
 		const buckets = new Kvm(jetstream(connection, { timeout }));
-		const bucket = await createShared(() => buckets.create(`skein-split-${life}`, { ttl: life }));
+		const bucket = await createShared(connection, (size) =>
+			buckets.create(`skein-split-${life}`, { ttl: life, ...size }),
+		);
 		return claim !== undefined && (await takeLease(storeIn(bucket, keyOf(clusterName)), claim));
 	} finally {
 		await connection.close();

@@ -3,7 +3,7 @@
  * and does not reconnect. It closes if it goes silent.
  */
 import type { NatsConnection } from "@nats-io/transport-node";
-import { backoff, type Clock, realClock, wait } from "@skein/kernel";
+import { backoff, type Clock, realClock, wait, warnOnce } from "@skein/kernel";
 import type { NatsConnectOptions } from "./open-nats.js";
 
 /** Rejects with SKEIN_TRANSPORT_UNREACHABLE, _DENIED, or SKEIN_CONFIG_LOAD for a file that cannot be read. */
@@ -29,10 +29,9 @@ export async function unlessOtherWrote<T>(write: () => Promise<T>): Promise<T | 
 		try {
 			return await write();
 		} catch (error) {
-			if (!isFromJetStream(error)) throw error;
-			if (error.code === WRONG_REVISION) return undefined;
+			if (hasCode(error, WRONG_REVISION)) return undefined;
 			// The earlier write may still fail, or be the one that this write follows.
-			if (error.code !== UNDECIDED || retry === MAX_RETRIES) throw error;
+			if (!hasCode(error, UNDECIDED) || retry === MAX_RETRIES) throw error;
 		}
 		await wait(realClock, delayOf(retry));
 	}
@@ -40,19 +39,50 @@ export async function unlessOtherWrote<T>(write: () => Promise<T>): Promise<T | 
 
 /** The server's error code if another stream has one of the subjects. */
 const SUBJECTS_OVERLAP = 10_065;
+/** The server's error code if the account accepts only streams with a size limit. */
+const SIZE_REQUIRED = 10_113;
+
+/** A part of the configuration of a stream or bucket. */
+type StreamSize = { readonly max_bytes?: number };
 
 /**
  * Creates a stream or bucket that another client may be creating at the same time. The server looks for the name first
  * and for the subjects after that, so it reports an overlap with a stream that appeared in between. A second attempt
  * finds that stream by its name. If the subjects belong to a different stream, it fails too.
  */
-export async function createShared<T>(create: () => Promise<T>): Promise<T> {
+export async function createShared<T>(
+	connection: NatsConnection,
+	create: (size: StreamSize) => Promise<T>,
+	copies = 1,
+): Promise<T> {
+	const createWith = (size: StreamSize): Promise<T> =>
+		create(size).catch((error: unknown) => (hasCode(error, SUBJECTS_OVERLAP) ? create(size) : Promise.reject(error)));
 	try {
-		return await create();
+		return await createWith({});
 	} catch (error) {
-		if (isFromJetStream(error) && error.code === SUBJECTS_OVERLAP) return create();
-		throw error;
+		if (!hasCode(error, SIZE_REQUIRED)) throw error;
+		return createWith({ max_bytes: await chooseSize(connection, copies) });
 	}
+}
+
+/** The server reserves the whole size of each stream, and Skein needs up to 16. */
+const SHARES = 20;
+/** For an account without a storage limit. */
+const DEFAULT_STORAGE_BYTES = 1024 ** 3;
+const ACCOUNT_TIMEOUT_MS = 5_000;
+
+/** A limit below 1 means that there is none. */
+type Account = { readonly limits: Record<"max_storage" | "storage_max_stream_bytes", number> };
+
+async function chooseSize(connection: NatsConnection, copies: number): Promise<number> {
+	const reply = await connection.request("$JS.API.INFO", "", { timeout: ACCOUNT_TIMEOUT_MS });
+	const account = reply.json<Account & { readonly tiers?: Record<string, Account> }>();
+	const { max_storage: total, storage_max_stream_bytes: each } = (account.tiers?.[`R${copies}`] ?? account).limits;
+	const share = Math.floor((total > 0 ? total : DEFAULT_STORAGE_BYTES) / SHARES / copies);
+	const size = each > 0 ? Math.min(each, share) : share;
+	const what = `the NATS account requires a size limit for each stream, so new streams get ${size} bytes`;
+	warnOnce(`${what}; change that with \`nats stream edit <name> --max-bytes <size>\``);
+	return size;
 }
 
 const REPLICAS = 3;
@@ -66,10 +96,10 @@ const toSmallCluster = new WeakSet<NatsConnection>();
 /** Calls `create` with three replicas if the server belongs to a cluster that can keep them, or else with one. */
 export async function replicated<T>(
 	connection: NatsConnection,
-	create: (copies: number) => Promise<T>,
+	create: (copies: number, size: StreamSize) => Promise<T>,
 	clock: Clock = realClock,
 ): Promise<T> {
-	const createWith = (copies: number): Promise<T> => createShared(() => create(copies));
+	const createWith = (copies: number): Promise<T> => createShared(connection, (size) => create(copies, size), copies);
 	const { info } = connection;
 	if (info?.cluster === undefined) return createWith(1);
 	warnOfOld(info.version);
@@ -77,9 +107,8 @@ export async function replicated<T>(
 		try {
 			return await createWith(REPLICAS);
 		} catch (error) {
-			const code = isFromJetStream(error) ? error.code : undefined;
-			if (code === NOT_CLUSTERED) return createWith(1);
-			if (code !== TOO_FEW_PEERS) throw error;
+			if (hasCode(error, NOT_CLUSTERED)) return createWith(1);
+			if (!hasCode(error, TOO_FEW_PEERS)) throw error;
 		}
 		if (retry === MAX_RETRIES || toSmallCluster.has(connection)) break;
 		await wait(clock, delayOf(retry));
@@ -106,5 +135,5 @@ function warnOfOld(version: string): void {
 	process.emitWarning(what, { type: "SkeinWarning" });
 }
 
-const isFromJetStream = (error: unknown): error is Error & { readonly code: unknown } =>
-	error instanceof Error && error.name === "JetStreamApiError" && "code" in error;
+const hasCode = (error: unknown, code: number): boolean =>
+	error instanceof Error && error.name === "JetStreamApiError" && "code" in error && error.code === code;
