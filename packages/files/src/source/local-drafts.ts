@@ -8,6 +8,7 @@ import * as fs from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type DraftPart, realClock } from "@skein/kernel";
 import { fileError } from "../file-error.js";
+import { copyAttributes } from "./copy-attributes.js";
 import { codeOf, DRAFT_PREFIX, findState, ignoring, isDraft, type Stats, versionOf } from "./local-paths.js";
 
 export interface DraftTicket {
@@ -37,6 +38,7 @@ export async function createDraft(target: string, current: Stats | undefined, wa
 	try {
 		if (previous !== undefined && mode !== undefined && (previous === current || inheritsOwner(mode, previous)))
 			await takeOwner(file, previous);
+		if (current !== undefined) await copyAttributes(target, file.fd);
 		if (mode !== undefined) await file.chmod((mode & 0o777) | 0o200).catch(ignoring("EPERM", "ENOTSUP"));
 		const created = await file.stat({ bigint: true });
 		await sweepIfDue(dirname(target), Number(created.mtimeMs));
