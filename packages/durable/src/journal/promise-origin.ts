@@ -1,4 +1,5 @@
 /** Determines from the stack at which a promise was created what kind of promise it is. */
+import { runInNewContext } from "node:vm";
 
 /**
  * Without a parent, a promise is that of an `async` function (or of an addon), the result of a `race` or of `all`, or `plain`.
@@ -23,6 +24,11 @@ const COMBINATORS: ReadonlyMap<string | null | undefined, Origin["kind"]> = new 
 const MAX_ASYNC_FRAMES = 200;
 const LIMITERS = /node_modules[\\/](?:p-limit|p-queue|bottleneck|async-mutex)[\\/]/;
 
+/** Under `--frozen-intrinsics`, only the `Error` of another context can be configured. It formats the stacks of that context's objects. */
+const realm: Pick<typeof globalThis, "Error" | "Object"> = Object.isFrozen(Error)
+	? runInNewContext("({ Error, Object })")
+	: { Error, Object };
+
 const keepSites = (_: Error, sites: NodeJS.CallSite[]): unknown => sites;
 /** An `async` frame only awaits the code that runs. Node 26 also adds these where the engine lets one promise adopt another. */
 const isShown = (site: NodeJS.CallSite): boolean =>
@@ -33,19 +39,19 @@ export const NO_TRACE: object = {};
 
 /** Records the given number of frames below the call of `hook`. */
 export function captureTrace(hook: (...args: never[]) => void, frames: number): object {
-	const trace = {};
-	const { stackTraceLimit } = Error;
-	Error.stackTraceLimit = frames;
-	Error.captureStackTrace(trace, hook);
-	Error.stackTraceLimit = stackTraceLimit;
+	const trace = new realm.Object();
+	const { stackTraceLimit } = realm.Error;
+	realm.Error.stackTraceLimit = frames;
+	realm.Error.captureStackTrace(trace, hook);
+	realm.Error.stackTraceLimit = stackTraceLimit;
 	return trace;
 }
 
 function readSites(trace: { readonly stack?: unknown }): NodeJS.CallSite[] | undefined {
-	const { prepareStackTrace } = Error;
-	Error.prepareStackTrace = keepSites;
+	const { prepareStackTrace } = realm.Error;
+	realm.Error.prepareStackTrace = keepSites;
 	const { stack } = trace;
-	Error.prepareStackTrace = prepareStackTrace;
+	realm.Error.prepareStackTrace = prepareStackTrace;
 	return Array.isArray(stack) ? stack : undefined;
 }
 
