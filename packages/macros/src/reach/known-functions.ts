@@ -239,8 +239,9 @@ export function importsOf(file: string, code: string): FoundImport[] {
 	const found: FoundImport[] = [];
 	const add = (specifier: string, kind: ImportKind, isOnDemand: boolean): void =>
 		void found.push({ specifier, kind, isOnDemand });
-	if (/\b(?:import|export)\b/.test(code)) {
-		const { module } = parseSync(file, code, { lang: languageOf(file), sourceType: "module" });
+	const part = partWithImports(code);
+	if (/\b(?:import|export)\b/.test(part)) {
+		const { module } = parseSync(file, part, { lang: languageOf(file), sourceType: "module" });
 		for (const { moduleRequest, entries } of module.staticImports) {
 			const isForEffect = entries.length === 0;
 			if (!isForEffect && entries.every(({ isType }) => isType)) continue;
@@ -258,6 +259,17 @@ export function importsOf(file: string, code: string): FoundImport[] {
 	}
 	if (code.includes("require")) for (const match of code.matchAll(REQUIRE)) add(match[2]!, "require", true);
 	return found;
+}
+
+/** Blank space, comments and plain import statements at the start of a module. */
+const HEADER = /^(?:[\s;]+|\/\/.*|\/\*[\s\S]*?\*\/|import\b[\w$\s,*{}]*(?:"[^"\\\n]+"|'[^'\\\n]+'))*/;
+/** Every import has one of these forms. A slash may begin a comment, and a dot `import.source(…)`. */
+const MAY_IMPORT = /\bfrom\s*["'/]|\bimport\s*(?:["'(/]|\.(?!meta\b))/;
+
+/** Most modules have all their imports at the top, and then the parser can be spared the rest. */
+function partWithImports(code: string): string {
+	const [header] = HEADER.exec(code)!;
+	return MAY_IMPORT.test(code.slice(header.length)) ? code : header;
 }
 
 function languageOf(file: string): NonNullable<ParserOptions["lang"]> {

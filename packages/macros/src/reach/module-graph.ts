@@ -83,7 +83,7 @@ export class ModuleGraph {
 	#importsOf(from: string): readonly OwnImport[] {
 		const imports =
 			this.#imports.get(from) ??
-			importsOf(from, partWithImports(this.#reader.codeOf(from)!)).flatMap((one) => {
+			importsOf(from, this.#reader.codeOf(from)!).flatMap((one) => {
 				const file = this.#reader.resolve(one.specifier, from, one.kind);
 				return file === undefined || this.#reader.codeOf(file) === undefined ? [] : [{ ...one, file }];
 			});
@@ -97,15 +97,6 @@ export class ModuleGraph {
 		const depth = /^[ \t]+(?=(?:import|export) )/m.exec(code)?.[0].length ?? 0;
 		return code.match(new RegExp(`^[ \\t]{0,${depth}}(?!//)\\S.*`, "gm")) ?? [];
 	}
-}
-
-const HEADER = /^(?:[\s;]+|\/\/.*|\/\*[\s\S]*?\*\/|import\b[\w$\s,*{}]*["'][^"'\n]+["'])*/;
-const MAY_IMPORT = /\b(?:from\s*["']|(?:import|require)\s*["'(])/;
-
-/** Most modules have all their imports at the top, and then the parser can be spared the rest. */
-function partWithImports(code: string): string {
-	const [header] = HEADER.exec(code)!;
-	return MAY_IMPORT.test(code.slice(header.length)) ? code : header;
 }
 
 const hasString = (code: string, value: string): boolean =>

@@ -75,9 +75,9 @@ export class ThreadArguments {
 
 	#examine(modules: readonly string[], how: "inProgram" | "inModules"): Names.ArgumentFindings {
 		// A bundle was examined when it was built, and may run without the parser.
-		const marks = modules.filter(isOwn).map(findMarks);
-		if (marks.length > 0 && marks.every(({ length }) => length > 0))
-			return { ...findingsOfMarks(marks.flat()), needsLoader: false };
+		const own = modules.filter(isOwn);
+		if (own.length > 0 && own.every((module) => findMarks(module).length > 0))
+			return { ...findingsOfMarks(own.flatMap(findMarks)), needsLoader: false };
 		const { ArgumentCheck } = require("@skein/macros/names") as typeof Names;
 		this.#check ??= new ArgumentCheck([...this.#program]);
 		return this.#check[how](modules);
