@@ -9,6 +9,7 @@ import { realClock } from "./real-world.js";
 import { describeThreadRefusal, startServiceThread } from "./service-thread.js";
 import { SkeinError } from "./skein-error.js";
 import { nextTurn } from "./turns.js";
+import { warnOnce } from "./warn-once.js";
 
 /** For the requests of all threads together. */
 const DRAIN_TIMEOUT_MS = 2_000;
@@ -20,19 +21,23 @@ const EXIT = "skein.sqliteExit";
 /** The values of the word that a thread shares with its parent. A thread is starting until it opens a database. */
 const [STARTING, RUNNING, DRAINING, STOPPED] = [0, 1, 2, 3];
 
+type StorePlace = string | { readonly directory: string };
+
 const threads = new Map<Worker, { readonly state: Int32Array; readonly flush: (() => void) | undefined }>();
 
 /**
  * Starts a service thread that uses `openSqlite`. It must get its messages with `receiveRequests`.
+ * @param store is the thread's `workerData`: the database file, or options with its directory
  * @param flush is called at the exit, to send the last requests
  * @throws SKEIN_TRANSPORT_UNREACHABLE
  */
-export function startSqliteThread(module: URL, name: string, workerData: unknown, flush?: () => void): Worker {
+export function startSqliteThread(module: URL, name: string, store: StorePlace, flush?: () => void): Worker {
+	warnIfForbidden(store);
 	const state = new Int32Array(new SharedArrayBuffer(4));
 	setEnvironmentData(EXIT, state);
 	let worker: Worker;
 	try {
-		worker = startServiceThread(module, name, workerData);
+		worker = startServiceThread(module, name, store);
 	} catch (cause) {
 		const message = `the thread of an SQLite store cannot start: ${describeThreadRefusal(cause)}`;
 		throw new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { cause });
@@ -45,6 +50,17 @@ export function startSqliteThread(module: URL, name: string, workerData: unknown
 		threads.delete(worker);
 		if (threads.size === 0) process.off("exit", stopThreads);
 	});
+}
+
+/** Node's permission model does not apply to service threads. */
+function warnIfForbidden(store: StorePlace): void {
+	const path = typeof store === "string" ? store : store.directory;
+	const missing = ["read", "write"].filter((access) => process.permission?.has(`fs.${access}`, path) === false);
+	if (missing.length === 0) return;
+	const flags = missing.map((access) => `--allow-fs-${access}`).join(" and ");
+	warnOnce(
+		`the store in ${path} is outside the paths that --permission allows. Skein still uses it, but a later release will refuse to. Add its directory to ${flags}, or move the store`,
+	);
 }
 
 function stopThreads(): void {

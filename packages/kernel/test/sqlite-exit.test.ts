@@ -13,7 +13,7 @@ const database = openSqlite(":memory:", { sync: "normal", missing: (reason) => n
 ${thread}`;
 	const main = `import { once } from "node:events";
 import { startSqliteThread } from "${kernel}";
-const thread = startSqliteThread(new URL("data:text/javascript;base64,${btoa(module)}"), "test", undefined);
+const thread = startSqliteThread(new URL("data:text/javascript;base64,${btoa(module)}"), "test", "test.sqlite");
 await once(thread, "message");
 ${program}`;
 	const args = ["--no-warnings", "--input-type=module", "-e", main];

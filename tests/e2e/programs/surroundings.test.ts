@@ -99,6 +99,22 @@ console.log((await Promise.all(Array.from({ length: 20 }, () => spawnFn(hold))))
 	expect(result).toMatchObject({ stdout: "20\n", stderr: "" });
 });
 
+it.each([
+	["data", /^1\n$/],
+	["other", /^SkeinWarning: the store in \S+data is outside .*--allow-fs-write.*\n1\n$/],
+])("under the permission model, a store warns unless it may be written: %s is allowed", async (directory, output) => {
+	using project = userProject({
+		"app.js": `import { distributed } from "skein"; import { durable } from "skein/durable";
+process.on("warning", (warning) => warning.name === "SkeinWarning" && console.log(String(warning)));
+export const one = distributed({ idempotent: true }, () => 1);
+console.log(await (await durable().spawnFn(one)).result());`,
+		"skein.config.json": '{ "durable": { "store": "file:./data" } }',
+	});
+	const allowed = ["fs-read=*", `fs-write=./${directory}/*`, "worker", "addons"].map((what) => `--allow-${what}`);
+	const { stdout, stderr } = await project.node("--permission", ...allowed, "--no-warnings", "app.js");
+	expect({ stdout, stderr }).toEqual({ stdout: expect.stringMatching(output), stderr: "" });
+});
+
 it("`skein run` names a flag that neither it nor Node.js knows, and a flag without its value", async () => {
 	using project = userProject({ "app.js": "" });
 	expect((await project.skein("run", "app.js", "--node", "2")).stderr).toMatch(/did you mean "--nodes"/);
