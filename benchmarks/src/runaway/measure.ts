@@ -2,7 +2,8 @@
  * Calls that never end, and large files that are read at the same time: Skein compared with piscina and workerpool. Run
  * it by itself after `npm run build:bench`: `node benchmarks/dist/runaway/measure.js [seconds]`.
  *
- * Each contestant has a process of its own for each part and round, and they take turns.
+ * Each contestant has a process of its own for each part and round, and they take turns. A run takes about 6 minutes,
+ * and more than 3 however few the seconds are, so each turn is reported on stderr.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -77,6 +78,7 @@ if (part === "throughput" || part === "memory") {
 				if (what === "throughput" && one.includes("tasks")) continue;
 				const child = fork(fileURLToPath(import.meta.url), [what, one, ...args]);
 				const [figures] = (await once(child, "message")) as [Figures];
+				console.error(`round ${round + 1} of ${ROUNDS}: ${one}: ${Object.keys(figures)[0]}`);
 				for (const [unit, figure] of Object.entries(figures)) {
 					const key = `${one}, ${unit}`;
 					measured.set(key, [...(measured.get(key) ?? []), figure]);
