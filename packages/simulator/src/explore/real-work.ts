@@ -3,19 +3,20 @@ import { createHook } from "node:async_hooks";
 import { type FileJobs, realClock } from "@skein/kernel";
 import { Machine } from "../machine.js";
 
-/** The names of I/O requests in `process.getActiveResourcesInfo()`. `CloseReq` closes a `FileHandle`. */
+/** The names of I/O requests in `process.getActiveResourcesInfo()`. `CloseReq` closes a `FileHandle`. Async hooks have other names. */
 const IO_REQUESTS = new Set([
 	"FSReqCallback",
 	"FSReqPromise",
 	"CloseReq",
 	"GetAddrInfoReqWrap",
-	"TCPConnectWrap",
-	"PipeConnectWrap",
+	"GetNameInfoReqWrap",
+	"ConnectWrap",
 ]);
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
 	FSREQCALLBACK: "uses a file",
 	FSREQPROMISE: "uses a file",
 	GETADDRINFOREQWRAP: "resolves a host name",
+	GETNAMEINFOREQWRAP: "resolves an address",
 	TCPCONNECTWRAP: "opens a connection",
 	PIPECONNECTWRAP: "opens a connection",
 	PROCESSWRAP: "starts a program",
