@@ -35,6 +35,8 @@ export interface StartHints {
 	readonly threads?: ReadonlySet<number> | undefined;
 	/** True if its arguments are small and always sendable, so that it may share a call with other actors. */
 	readonly isBatched?: boolean;
+	/** Where it starts, because that node has redirected it. This applies to any instance and node. */
+	readonly at?: Pick<ActorAddress, "node" | "key">;
 }
 
 /** `halting`: its supervisor ends the instance, and may start another one · `stopping`: it ends permanently. */

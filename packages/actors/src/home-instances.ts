@@ -5,7 +5,7 @@ import type { Runtime } from "@skein/runtime";
 import { currentThreads } from "@skein/runtime/seam";
 import { type ActorEnd, type ActorExit, FIRST_MESSAGES_MS, learnClass } from "./actor-call.js";
 import type { ActorAddress, HomeActor, StartHints } from "./home-actor.js";
-import { HomeSession } from "./home-session.js";
+import { HomeSession, Redirect } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
 import { type PlannedMove, PlannedMoves } from "./planned-moves.js";
 import { Predecessors } from "./predecessors.js";
@@ -72,12 +72,13 @@ export class HomeInstances {
 		const { home } = this.#options;
 		const isNear = hints?.isBatched === true && hints.threads !== undefined;
 		let node: string | undefined;
-		if (isNear && this.#ranHere.has(entry) && this.placements.hasNoChoice) node = home;
+		if (hints?.at !== undefined) node = hints.at.node;
+		else if (isNear && this.#ranHere.has(entry) && this.placements.hasNoChoice) node = home;
 		else if (!actor.hasMailboxInThread) node = await this.placements.choose(actor, entry);
 		if (isNear && node === home) this.#ranHere.add(entry);
 		if (actor.isOver) return;
 		const local = node === home ? hints : undefined;
-		const session = node === undefined ? actor.session! : this.#sessionAt(node, entry, local?.threads);
+		const session = node === undefined ? actor.session! : this.#sessionAt(node, entry, local?.threads, hints?.at?.key);
 		actor.session = session;
 		actor.beginInstance(this.#epoch);
 		session.actors.add(actor);
@@ -97,6 +98,11 @@ export class HomeInstances {
 			// The thread has refused the messages that waited for this instance.
 			actor.hasMailboxInThread = false;
 			this.#detach(actor);
+			if (error instanceof Redirect) {
+				// The next attempt is no restart.
+				actor.generation -= 1;
+				return this.start(actor, { ...hints, at: { node: session.node, key: error.key } }, attempts);
+			}
 			// The thread has disappeared since it was chosen.
 			if ((!isOpen || isNotCreated(error, actor)) && attempts > 1) return this.start(actor, undefined, attempts - 1);
 			throw error;
@@ -171,10 +177,10 @@ export class HomeInstances {
 	}
 
 	/** Returns the session for the next actor on the node. */
-	#sessionAt(node: string, entry: RegisteredFunction, among: StartHints["threads"]): Session {
+	#sessionAt(node: string, entry: RegisteredFunction, among: StartHints["threads"], givenKey?: number): Session {
 		const { runtime, home } = this.#options;
 		const threads = runtime.nodes().find(({ name }) => name === node)?.threads ?? 1;
-		const key = this.#threads.next(node, Math.max(1, threads), among);
+		const key = givenKey ?? this.#threads.next(node, Math.max(1, threads), among);
 		if (this.#last?.node !== node || this.#last.key !== key) this.#last = this.#sessions.get(`${node}/${key}`);
 		if (this.#last !== undefined) return this.#last;
 		this.#sessionCount += 1;

@@ -28,13 +28,22 @@ export interface HomeSessionOptions {
 	onLost(error: unknown): void;
 }
 
+/** The node lacks a thread, and the actors of the session should use this key instead. */
+export class Redirect {
+	readonly key: number;
+
+	constructor(key: number) {
+		this.key = key;
+	}
+}
+
 /** @typeParam A what the home knows of an actor */
 export class HomeSession<A> {
 	readonly id: string;
 	readonly node: string;
 	readonly key: number;
 	readonly actors = new Set<A>();
-	/** Rejects when the thread cannot be reached. */
+	/** Rejects when the thread cannot be reached, or with a `Redirect`. */
 	readonly opened: Promise<unknown>;
 	readonly #options: HomeSessionOptions;
 	readonly #calls: AddressedSpawns;
@@ -49,9 +58,11 @@ export class HomeSession<A> {
 		this.key = key;
 		this.#options = options;
 		this.#calls = callAt({ node, key }, {}, by);
-		const request = { stay: id, home, key, entry: entry.id, module: entry.module };
+		const request = { stay: id, home, key, entry: entry.id, module: entry.module, acceptsRedirect: true };
 		this.#exits = callAt({ node }, { background: true }, by).spawnStream(hostActors, request);
-		this.opened = this.#exits.next();
+		this.opened = this.#exits.next().then(({ done, value }) => {
+			if (done === true && typeof value === "number") throw new Redirect(value);
+		});
 		this.opened.then(
 			() => this.#read(),
 			(error: unknown) => this.#lost(error),

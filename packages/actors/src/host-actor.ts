@@ -1,5 +1,5 @@
 /** The host's side of a session: lets a home run actors in one of this node's threads. */
-import { type Clock, wait } from "@skein/kernel";
+import { type Clock, type ThreadState, wait } from "@skein/kernel";
 import { distributed } from "@skein/registry";
 import {
 	type AddressedSpawns,
@@ -40,7 +40,12 @@ export interface SessionRequest {
 	/** The id of an actor class. Importing its module loads the actor runtime into the thread. */
 	readonly entry: string;
 	readonly module: string | undefined;
+	/** True if the home can use another key instead. Releases before 0.4.0 do not send it. */
+	readonly acceptsRedirect?: boolean;
 }
+
+/** Returns the key that the home should use instead, if the session was not opened. */
+type Exits = AsyncGenerator<readonly SentExit[], number | undefined, never>;
 
 type SessionEntry = (
 	head: readonly ["stay", string, string, number, SharedArrayBuffer],
@@ -51,17 +56,16 @@ const service = { module: import.meta.url, service: "actors" };
 const NEVER_EVICTED = { background: true, local: true } as const;
 
 /** This call lasts as long as the home has actors there. It yields their exits. */
-export const hostActors = distributed(
-	{ id: "skein/actors/host", ...service },
-	(request: SessionRequest): AsyncGenerator<readonly SentExit[], void, never> => {
-		const { node, signal } = currentTask();
-		currentCaller().checkCall(request.entry);
-		const thread = callAt({ node, key: request.key }, { background: true });
-		const sender = callAt({ node, key: request.key }, NEVER_EVICTED);
-		// The generator starts later, when the current task is no longer known.
-		return exitsOf(request, { node, thread, sender, signal, host: currentService<Host>() });
-	},
-);
+export const hostActors = distributed({ id: "skein/actors/host", ...service }, (request: SessionRequest): Exits => {
+	const { node, signal } = currentTask();
+	const task = findCurrentTask()!;
+	const threads = () => task.enter(currentThreads);
+	currentCaller().checkCall(request.entry);
+	const thread = callAt({ node, key: request.key }, { background: true });
+	const sender = callAt({ node, key: request.key }, NEVER_EVICTED);
+	// The generator starts later, when the current task is no longer known.
+	return exitsOf(request, { node, thread, sender, signal, threads, host: currentService<Host>() });
+});
 
 interface HostingTask {
 	/** Makes calls to the thread. */
@@ -71,12 +75,15 @@ interface HostingTask {
 	readonly signal: AbortSignal;
 	readonly node: string;
 	readonly host: Host;
+	threads(): readonly (ThreadState | undefined)[];
 }
 
 async function* exitsOf(
-	{ stay: session, home, key, entry, module }: SessionRequest,
-	{ node, thread, sender, signal, host }: HostingTask,
-): AsyncGenerator<readonly SentExit[], void, never> {
+	{ stay: session, home, key, entry, module, acceptsRedirect }: SessionRequest,
+	{ node, thread, sender, signal, threads, host }: HostingTask,
+): Exits {
+	const otherKey = findKeyOfSameThread(key, threads(), host.hosted);
+	if (otherKey !== undefined && acceptsRedirect === true) return otherKey;
 	const { fn } = learnClass(entry, module);
 	const queuedTells = new Int32Array(new SharedArrayBuffer(4));
 	const exits = thread.spawnStream(fn as SessionEntry, ["stay", session, home, key, queuedTells.buffer]);
@@ -105,6 +112,21 @@ async function* exitsOf(
 	} finally {
 		host.hosted.delete(session);
 	}
+	return undefined;
+}
+
+/**
+ * While a thread is missing, its key shares the thread of another one. Actors would tie it to that thread for as long as they live, and
+ * the new thread would get none. So they take the key that has actors there already.
+ */
+function findKeyOfSameThread(
+	key: number,
+	threads: readonly (ThreadState | undefined)[],
+	hosted: HostedSessions,
+): number | undefined {
+	const used = new Set(hosted.values().map((session) => session.key));
+	if (used.has(key) || threads[key] === undefined) return undefined;
+	return used.values().find((other) => threads[other] === threads[key]);
 }
 
 /** A thread counts as blocked if its event loop is unresponsive for this long. */

@@ -7,6 +7,7 @@
  *     says whether a call had started. Later calls run in another thread, whose `CallerTable` says who may not know that yet.
  * Y3  calls with a key and calls without one do not count against each other's limits. They may wait for each other, and would deadlock
  *     otherwise.
+ * Y4  while a thread is missing, shards share the others. One that has no calls holds no state, so it can move once a thread is free.
  */
 import type { Clock, Frame, PoolCall } from "@skein/kernel";
 import { CallerTable } from "../ring/caller-table.js";
@@ -74,8 +75,12 @@ export class KeyedCalls {
 		}
 	}
 
-	/** The thread that each shard has, or would get now. */
-	channels(): (WorkerChannel | undefined)[] {
+	/**
+	 * The thread that each shard has, or would get now, after those that can move have done so (Y4).
+	 * @param calls returns all pending calls
+	 */
+	channels(calls: () => readonly PoolCall[]): (WorkerChannel | undefined)[] {
+		this.#separate(calls);
 		return Array.from({ length: this.#count }, (_, key) => this.#shards[key]?.channel ?? this.#chooseChannel(key));
 	}
 
@@ -99,13 +104,7 @@ export class KeyedCalls {
 	 * @param unserved the callers whose calls are lost before they have started
 	 */
 	leave(channel: WorkerChannel, unserved: readonly number[] = []): void {
-		for (const shard of this.#shards) {
-			if (shard?.channel !== channel) continue;
-			const callers = new Set([...unserved, ...callersOf(channel).list()]);
-			if (channel.closed) callers.delete(channel.origin);
-			shard.channel = undefined;
-			if (callers.size > 0) shard.predecessor = { origin: channel.origin, callers: [...callers] };
-		}
+		for (const shard of this.#shards) if (shard?.channel === channel) unbind(shard, unserved);
 	}
 
 	/**
@@ -121,6 +120,16 @@ export class KeyedCalls {
 			failCalls();
 		} finally {
 			this.#isLosing = false;
+		}
+	}
+
+	/** Takes the shards without calls off the threads that they share (Y4). */
+	#separate(calls: () => readonly PoolCall[]): void {
+		if (this.#channels().every((channel) => this.has(channel))) return;
+		for (const shard of this.#shards) {
+			if (shard?.channel === undefined) continue;
+			const isShared = this.#shards.some((other) => other !== shard && other?.channel === shard.channel);
+			if (isShared && !calls().some(({ key }) => key !== undefined && this.#shardOf(key) === shard)) unbind(shard);
 		}
 	}
 
@@ -146,6 +155,14 @@ export class KeyedCalls {
 		// The order of the threads changes when one is replaced.
 		return usual !== undefined && this.has(usual) ? (channels.findLast((one) => !this.has(one)) ?? usual) : usual;
 	}
+}
+
+function unbind(shard: Shard, unserved: readonly number[] = []): void {
+	const channel = shard.channel!;
+	const callers = new Set([...unserved, ...callersOf(channel).list()]);
+	if (channel.closed) callers.delete(channel.origin);
+	shard.channel = undefined;
+	if (callers.size > 0) shard.predecessor = { origin: channel.origin, callers: [...callers] };
 }
 
 const callersOf = ({ ends }: WorkerChannel): CallerTable => new CallerTable(ends.callers!);
