@@ -258,3 +258,50 @@ it("`killActor` fails the calls of a pending actor, and leaves no request for a 
 		await cluster.program.changeNode("node-1", { setLabels: { role: "spare" } });
 		expect(await kept!.greet()).toBe("hello");
 	}, ONE_NODE));
+
+@actor()
+class Standby extends Greeter {}
+
+@actor({ restart: RESTART })
+class Doorman extends Greeter {}
+
+it("the home warns once of actors that wait for their first node, and they go on waiting", () =>
+	explore(async ({ cluster }) => {
+		using warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
+		const spare = place().withNodeSelector({ role: "spare" }).waitForNodes();
+		const standbys = [spare.spawnActor(Standby), spare.spawnActor(Standby)];
+		for (const standby of standbys) tell(standby).greet();
+		const stopping = Promise.all(standbys.map((standby) => stopActor(standby, { drain: true })));
+		await pause(29_000);
+		expect(warnings.mock.calls).toEqual([]);
+		await pause(100_000);
+		const message = expect.stringMatching(/Standby has waited for a node for 30 s: .*role.*killActor/);
+		expect(warnings.mock.calls).toEqual([[message, { type: "SkeinWarning", code: "SKEIN_UNSCHEDULABLE" }]]);
+		await cluster.program.changeNode("node-1", { setLabels: { role: "spare" } });
+		await stopping;
+		expect(cluster.program.metrics().deadLetters).toBe(0);
+	}, ONE_NODE));
+
+it("the home warns of a restart that waits for a cordoned node", () =>
+	explore(async ({ cluster }) => {
+		using warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
+		const doorman = spawnActor(Doorman);
+		await doorman.greet();
+		await cluster.program.changeNode("node-1", { addTaints: taintsOf(CORDON) });
+		await pause(60_000);
+		const message = expect.stringMatching(/Doorman has waited for a node .*skein\/unschedulable/);
+		expect(warnings).toHaveBeenCalledWith(message, expect.anything());
+		killActor(doorman);
+	}, ONE_NODE));
+
+it("`withPendingTimeout` limits the wait of `stopActor` and of tells for a first node", () =>
+	explore(async ({ cluster }) => {
+		const spare = place().withNodeSelector({ role: "spare" }).waitForNodes().withPendingTimeout("5s");
+		const greeter = spare.spawnActor(Greeter);
+		tell(greeter).greet();
+		const start = performance.now();
+		await stopActor(greeter);
+		expect(performance.now() - start).toBeLessThan(6_000);
+		await pause(100);
+		expect(cluster.program.metrics().deadLetters).toBe(1);
+	}, ONE_NODE));

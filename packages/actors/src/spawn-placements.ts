@@ -130,7 +130,7 @@ export class SpawnPlacements {
 		const { timeout = 0, ...where } = placement;
 		try {
 			const located = chooseNode(runtime, entry, timeout === 0 ? where : { pendingTimeout: timeout, ...where });
-			await waitForNode(clock, located, () => (located.status === "pending" ? findError() : undefined));
+			await waitForNode(clock, entry.id, located, () => (located.status === "pending" ? findError() : undefined));
 			return (await located) as string;
 		} catch (error) {
 			if (isSkeinError(error, "SKEIN_PENDING_TIMEOUT") && timeout !== 0 && where.pendingTimeout === undefined)

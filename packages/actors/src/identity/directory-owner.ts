@@ -178,10 +178,11 @@ export class DirectoryOwner {
 
 	async #place(lookup: ActorLookup, placement: PlacerOptions): Promise<ActivationAddress> {
 		const { id, module } = lookup;
+		const { entry } = identityOf(id)!;
 		const isOutdated = this.directory.watchSync();
 		for (let attempt = 1; ; attempt += 1) {
 			const located = this.#chooseNode(lookup, placement);
-			const { status } = await waitForNode(this.#clock, located, () => this.#choice.findLastNodeError(id));
+			const { status } = await waitForNode(this.#clock, entry, located, () => this.#choice.findLastNodeError(id));
 			// No code of the actor has run on a node that was lost meanwhile.
 			if (status === "lost" && attempt < MAX_ATTEMPTS) continue;
 			await located;
