@@ -86,6 +86,38 @@ it("a state is reported as lost if its actor crashes because it finds no node fo
 	expect(await lossesAfter(() => actorOf(AuditedOrder, "1").hello())).toEqual({ deadLetters: 0, hasLostData: true });
 });
 
+let greetings = 0;
+
+class Porter {
+	greet(): void {
+		greetings += 1;
+	}
+}
+actor(Porter, { id: "last/Porter", module: import.meta.url });
+
+const tellLater = distributed({ id: "last/tellLater", module: import.meta.url }, async (isPending: boolean) => {
+	const spare = place().withNodeSelector({ role: "spare" }).waitForNodes();
+	await sleep(500);
+	tell(isPending ? spare.spawnActor(Porter) : actorOf(Porter, "ann")).greet();
+});
+
+it.each([
+	["is counted if it needs an activation on the last node", 1, false, { greetings: 0, deadLetters: 1 }],
+	["arrives if another node can activate its actor", 2, false, { greetings: 1, deadLetters: 0 }],
+	["is counted if its actor is still pending after the grace period", 2, true, { greetings: 0, deadLetters: 1 }],
+])("the last tell of a task on a stopping node %s", async (_, nodes, isPending, expected) => {
+	using _warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await using cluster = createTestCluster({ nodes });
+	greetings = 0;
+	await cluster.advance("5s");
+	const task = cluster.program.place().onNode("node-1").spawnFn(tellLater, isPending).outcome();
+	await cluster.advance(200);
+	const node = cluster.runtimeOf("node-1")!;
+	await Promise.all([node.shutdown({ grace: "10s" }), cluster.advance("15s")]);
+	expect(await task).toMatchObject({ status: "ok" });
+	expect({ greetings, deadLetters: node.deadLetters }).toEqual(expected);
+});
+
 class Tally {
 	readonly count = actorState(0);
 	add(): number {

@@ -7,8 +7,8 @@ export class DirectReports {
 	completed = 0;
 	/** The threads that have direct calls, with the number of those in flight. */
 	readonly #busy = new Map<UpcallOrigin, number>();
-	/** The threads that have tells in flight. */
-	readonly #withTells = new Set<UpcallOrigin>();
+	/** The threads that have tells in flight, with their number. */
+	readonly #withTells = new Map<UpcallOrigin, number>();
 	#alive: KeepAlive | undefined;
 	#onIdle: (() => void)[] = [];
 
@@ -16,26 +16,30 @@ export class DirectReports {
 		return [...this.#busy.values()].reduce((sum, open) => sum + open, 0);
 	}
 
+	get tells(): number {
+		return this.#withTells.values().reduce((sum, tells) => sum + tells, 0);
+	}
+
 	isBusy(origin: UpcallOrigin): boolean {
 		return this.#busy.has(origin);
 	}
 
-	onReport(origin: UpcallOrigin, { isBusy, hasTells, open, ended }: DirectReport): void {
+	onReport(origin: UpcallOrigin, { isBusy, tells, open, ended }: DirectReport): void {
 		for (const { calls } of ended) this.completed += calls;
 		if (isBusy) this.#busy.set(origin, open);
 		else this.#busy.delete(origin);
-		if (hasTells) this.#withTells.add(origin);
+		if (tells > 0) this.#withTells.set(origin, tells);
 		else this.#withTells.delete(origin);
 		this.#onChange();
 	}
 
 	forget(origin: UpcallOrigin): void {
-		this.onReport(origin, { isBusy: false, hasTells: false, open: 0, ended: [] });
+		this.onReport(origin, { isBusy: false, tells: 0, open: 0, ended: [] });
 	}
 
-	/** Resolves when no thread has a direct call in flight. Undefined if that is so now. */
+	/** Resolves when no thread has a direct call or a tell in flight. Undefined if that is so now. */
 	idle(): Promise<void> | undefined {
-		return this.#busy.size === 0 ? undefined : new Promise((resolve) => this.#onIdle.push(resolve));
+		return this.#isIdle ? undefined : new Promise((resolve) => this.#onIdle.push(resolve));
 	}
 
 	close(): void {
@@ -44,12 +48,16 @@ export class DirectReports {
 		this.#onChange();
 	}
 
+	get #isIdle(): boolean {
+		return this.#busy.size + this.#withTells.size === 0;
+	}
+
 	#onChange(): void {
-		if (this.#busy.size === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
-		if (this.#busy.size + this.#withTells.size > 0) {
+		if (!this.#isIdle) {
 			this.#alive ??= new KeepAlive();
 			this.#alive.hold();
 		} else {
+			for (const resolve of this.#onIdle.splice(0)) resolve();
 			this.#alive?.close();
 			this.#alive = undefined;
 		}

@@ -16,8 +16,8 @@ import type { PendingCalls } from "../call/pending-calls.js";
 export interface DirectReport {
 	/** If false, no direct call is in flight, and the next one will be announced. */
 	readonly isBusy: boolean;
-	/** The same for tells on any path. The node does not know one that waits for the address of its actor. */
-	readonly hasTells: boolean;
+	/** The number of tells in flight on any path. If it is 0, the next one will be announced. The node does not know one that waits for its actor's address. */
+	readonly tells: number;
 	readonly open: number;
 	readonly ended: readonly CountedCalls[];
 }
@@ -33,7 +33,8 @@ const STATUSES: readonly FinalStatus[] = ["ok", "threw", "cancelled", "lost"];
 
 export class DirectActivity {
 	readonly #server: ChannelServer;
-	readonly #tasks: DirectTasks;
+	/** Undefined if the thread makes no direct calls. Its tells are reported anyway. */
+	readonly #tasks: DirectTasks | undefined;
 	readonly #clock: Clock;
 	readonly #ended = new Map<number, Counting>();
 	readonly #alive: Hold | undefined;
@@ -47,10 +48,10 @@ export class DirectActivity {
 	#isScheduled = false;
 
 	/** @param alive is held while the thread is busy. Absent in the main thread, whose exit it must not delay */
-	constructor(server: ChannelServer, tasks: DirectTasks, clock: Clock, alive?: Hold) {
+	constructor(server: ChannelServer, clock: Clock, alive?: Hold) {
 		this.#alive = alive;
 		this.#server = server;
-		this.#tasks = tasks;
+		this.#tasks = server.direct?.tasks;
 		this.#clock = clock;
 	}
 
@@ -62,8 +63,8 @@ export class DirectActivity {
 		this.#isBusy = true;
 		this.#alive?.hold();
 		this.#server.beforeReplies?.(() => this.flush());
-		this.#tasks.beginWatch();
-		this.#tasks.watch(Number.POSITIVE_INFINITY);
+		this.#tasks!.beginWatch();
+		this.#tasks!.watch(Number.POSITIVE_INFINITY);
 		this.#report();
 	}
 
@@ -122,12 +123,12 @@ export class DirectActivity {
 	#schedule(): void {
 		this.#isScheduled = true;
 		this.#clock.schedule(REPORT_MS, () => {
-			this.#server.direct!.inbox.poll();
+			this.#server.direct?.inbox.poll();
 			this.#isScheduled = false;
 			this.#hasTells = this.#tells > 0;
 			if (this.#isBusy && this.#open === 0) {
 				this.#alive?.release();
-				this.#tasks.endWatch();
+				this.#tasks!.endWatch();
 			}
 			this.#isBusy = this.#open > 0;
 			this.#report();
@@ -137,7 +138,7 @@ export class DirectActivity {
 	#report(): void {
 		const report: DirectReport = {
 			isBusy: this.#isBusy,
-			hasTells: this.#hasTells,
+			tells: this.#hasTells ? Math.max(1, this.#tells) : 0,
 			open: this.#open,
 			ended: [...this.#ended.values()],
 		};

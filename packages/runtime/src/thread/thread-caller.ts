@@ -81,14 +81,15 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		sharedInResults.fetch = fetchToSend;
 		sharedInResults.hold = holdInside;
 		const { clock, node } = this;
-		if (server.direct === undefined || node === undefined) return;
-		const activity = new DirectActivity(server, server.direct.tasks, clock, rings && this.#pending);
+		if (node === undefined) return;
+		const activity = new DirectActivity(server, clock, rings && this.#pending);
+		this.#activity = activity;
+		if (server.direct === undefined) return;
 		const encode = (call: OutgoingCall, args: readonly unknown[]): Frame => this.#encodeDirect(call, args);
 		const relay = (record: TaskCall, frame: Frame, parent: RunningTask | undefined): void => {
 			record.nameParent(frame, parent);
 			server.send(withSections(frame, sectionsOf(record.call, undefined, undefined)));
 		};
-		this.#activity = activity;
 		const host = { ...server.direct, caller: this, activity, clock };
 		this.#spawns = server.spawns && new LocalSpawns({ ...host, ...server.spawns }, host.inbox);
 		this.#messages = new DirectMessages({ ...host, node, encode, relay, rings });
