@@ -1,9 +1,10 @@
 /** The service that each node has for actors. It is the home of the actors that were spawned on the node, and the host of those that live there. */
-import { type Clock, callClock, isClusterNode, onProcessEvent, type StateStore } from "@skein/kernel";
+import { type Clock, callClock, isClusterNode, type StateStore } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import {
 	type NodeService,
 	type NodeStop,
+	onProcessEnd,
 	type ServiceSettings,
 	serviceFunctions,
 	warnOfNewStore,
@@ -94,8 +95,7 @@ export class ActorService implements NodeService {
 		if (isClusterNode(runtime.nodes()[0]!)) void warnOfNewStore(runtime, "actors.store", this.#settings.store);
 		this.#deadLetters = new DeadLetters(runtime);
 		// A simulated node does not end with the process.
-		if (runtime.clock === callClock)
-			this.#removeExitListener = onProcessEvent("exit", () => warnOfMailboxes(this.hosted));
+		if (runtime.clock === callClock) this.#removeExitListener = onProcessEnd(() => warnOfMailboxes(this.hosted));
 		this.#metrics = new ActorMetrics(runtime);
 		this.#monitor = new StoreMonitor(() => this.store(), runtime.clock);
 		this.#waker = new ReminderWaker(runtime, this.reminders, this.storeCheck, () => this.#isOpen);

@@ -5,7 +5,7 @@
  *     actors are polled with backoff.
  * E2  when all actors are idle, they are stopped gracefully. The program waits at most `GRACE_PERIOD_MS` for that.
  * E3  it warns of unsaved states and queued tells that are lost. A thread that does not respond never counts as having none.
- * E4  `process.exit()` leaves time only for a warning.
+ * E4  `process.exit()`, or a signal that the process sends itself, leaves time only for a warning.
  */
 
 import { exploreWatch, isExitOnly, KeepAlive, realClock, wait } from "@skein/kernel";

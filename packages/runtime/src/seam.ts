@@ -33,6 +33,7 @@ export {
 } from "@skein/settings";
 export { type AddressFinder, LateAddress, type Receiver, type ThreadIdentity } from "./call/address.js";
 export { DurationTally, isInternalFunction } from "./call/call-statistics.js";
+export { onProcessEnd } from "./call/process-end.js";
 export { warnOfTellsAtExit } from "./call/program-tells.js";
 export { noteDefinition } from "./config/extensions.js";
 export { awaitInGrace, endGraceOn } from "./engine/drain-within.js";

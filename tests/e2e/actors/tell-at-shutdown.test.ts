@@ -40,7 +40,37 @@ it("without a grace period, those that are lost are counted", async () => {
 	expect(stderr).toContain("SKEIN_ACTOR_GONE");
 });
 
-it("process.exit() warns of the tells that are in mailboxes, and of those in flight", async () => {
+it.for([true, false])("the last tell of a task is reported if it needs an activation (direct: %s)", async (direct) => {
+	using project = userProject({
+		"actors.js": ACTORS,
+		"tasks.js": `import { existsSync, writeFileSync } from "node:fs";
+import { setImmediate } from "node:timers/promises";
+import { actorOf, distributed, tell } from "skein";
+import { Printer } from "./actors.js";
+export const report = distributed({ id: "my-app/report", module: import.meta.url }, async () => {
+	writeFileSync("started", "");
+	while (!existsSync("stopping")) await setImmediate();
+	tell(actorOf(Printer, "new")).print("late");
+});`,
+		"app.js": `import { existsSync, writeFileSync } from "node:fs";
+import { setImmediate } from "node:timers/promises";
+import { createRuntime } from "skein";
+import { report } from "./tasks.js";
+const runtime = await createRuntime({ pool: { direct: ${direct} } });
+const task = runtime.spawnFn(report);
+while (!existsSync("started")) await setImmediate();
+const stopped = runtime.shutdown({ grace: "60s" });
+while (!runtime.nodes()[0].draining) await setImmediate();
+writeFileSync("stopping", "");
+await Promise.all([task, stopped]);
+console.log(runtime.metrics().deadLetters);`,
+	});
+	const { stdout } = await project.node("app.js");
+	expect(stdout).toMatch(/^my-app\/Printer "new": print: the tell was dropped: .*shutting down.*\n1\n$/);
+});
+
+/** Runs a program that has 3 tells in mailboxes and 2 in flight when it reaches `end`. */
+async function endWithTells(end: string) {
 	using project = userProject({
 		"actors.js": `import { actor } from "skein";
 export class Gate {
@@ -61,10 +91,32 @@ void gate.wait();
 await gate.open();
 await gate.ping();
 for (const _ of [1, 2]) tell(spawnActor(Gate)).wait();
-process.exit();`,
+${end}`,
 	});
-	const { code, stderr } = await project.node("app.js");
+	return await project.node("app.js");
+}
+
+it.for([
+	["process.exit()", "process.exit();", { code: 0, signal: null }],
+	["a signal that a program sends itself", "process.kill(process.pid);", { code: null, signal: "SIGTERM" }],
+	[
+		"a handler that raises its signal again",
+		`process.once("SIGINT", (signal) => process.kill(process.pid, signal));
+process.emit("SIGINT", "SIGINT");`,
+		{ code: null, signal: "SIGINT" },
+	],
+] as const)("%s warns of the tells that are in mailboxes, and of those in flight", async ([, end, status]) => {
+	const { code, signal, stderr } = await endWithTells(end);
 	expect(stderr).toMatch(/exits with 3 tells in the mailboxes .*shutdown\(/);
 	expect(stderr).toMatch(/exits with 2 tells in flight.*shutdown\(/);
-	expect(code).toBe(0);
+	expect({ code, signal }).toEqual(status);
+});
+
+it("signals that do not end the program cause no warning, and Skein listens for none", async () => {
+	const { stdout, stderr } = await endWithTells(`console.log(process.listenerCount("SIGTERM"));
+process.on("SIGTERM", () => undefined);
+for (const signal of [0, "SIGCONT", "SIGTERM"]) process.kill(process.pid, signal);
+process.kill(process.getBuiltinModule("node:child_process").spawn("cat").pid, "SIGHUP");
+process.kill(process.pid, "SIGKILL");`);
+	expect({ stdout, stderr }).toEqual({ stdout: "0\n", stderr: "" });
 });

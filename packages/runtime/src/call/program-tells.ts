@@ -1,5 +1,6 @@
 /** Counts the tells that go through the references of a program, as opposed to those of its tasks, until their actors have them. A stopping node waits for these first. */
-import { type Clock, callClock, emitWarningNow, onProcessEvent, waitAtMost } from "@skein/kernel";
+import { type Clock, callClock, emitWarningNow, waitAtMost } from "@skein/kernel";
+import { onProcessEnd } from "./process-end.js";
 
 export class ProgramTells {
 	/** The number of tells that have neither arrived nor failed. */
@@ -9,7 +10,7 @@ export class ProgramTells {
 
 	add(tell: PromiseLike<unknown>, clock: Clock): void {
 		// A simulated program does not end with the process.
-		if (clock === callClock) this.#removeExitListener ??= onProcessEvent("exit", this.#onExit);
+		if (clock === callClock) this.#removeExitListener ??= onProcessEnd(this.#onExit);
 		this.pending += 1;
 		tell.then(this.#onSettled, this.#onSettled);
 	}
@@ -41,6 +42,6 @@ export class ProgramTells {
 /** Does nothing if there are none. @param state where they are, and what becomes of them */
 export function warnOfTellsAtExit(count: number, state: string): void {
 	if (count === 0) return;
-	const message = `the process exits with ${count} ${count === 1 ? "tell" : "tells"} ${state}; await Runtime.current().shutdown({ grace: "10s" }) before process.exit()`;
+	const message = `the process exits with ${count} ${count === 1 ? "tell" : "tells"} ${state}; await Runtime.current().shutdown({ grace: "10s" }) first`;
 	emitWarningNow(message, { code: "SKEIN_ACTOR_GONE" });
 }
