@@ -1,6 +1,7 @@
 // The commands and the further parts under Wine. `fetch` cannot connect there, so HTTP requests come from Linux.
 import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { expect, it } from "vitest";
+import { connect } from "skein/client";
+import { expect, it, onTestFinished } from "vitest";
 import { fixture } from "../../support/start-node.js";
 import { useWindows, type WindowsProcess } from "../use-windows.js";
 
@@ -104,11 +105,20 @@ await readLines("\\\\localhost\\share\\*.txt").writeLines("\\\\localhost\\share\
 	expect(readFileSync(`${share}/c.log`, "utf8")).toBe("one\n");
 });
 
-it("the gateway calls a function, and stops at Ctrl-C", async () => {
-	const run = skein("gateway", "--entry", "built\\src\\double.ts", "--expose", "my-app/*", "--http", "127.0.0.1:0");
+it("the gateway calls a function, serves an actor and its events over a WebSocket, and stops at Ctrl-C", async () => {
+	const entries = ["--entry", "built\\src\\double.ts", "--entry", "room.ts"];
+	const exposed = ["--expose", "my-app/*", "--expose-actor", "my-app/Room#say"];
+	const run = skein("gateway", ...entries, ...exposed, "--http", "127.0.0.1:0");
 	const origin = await run.printed(/http:\/\/127\.0\.0\.1:\d+/);
 	const response = await fetch(`${origin}/call/my-app/double`, { method: "POST", body: '[{ "x": 21 }]' });
 	expect(await response.json()).toEqual({ x: 42 });
+
+	const client = connect(origin);
+	onTestFinished(() => client.close());
+	const events = client.events<string>("my-app/Room", "lobby");
+	await events.ready;
+	expect(await client.actor<{ say(text: string): number }>("my-app/Room", "lobby").say("hi")).toBe(2);
+	expect(await events[Symbol.asyncIterator]().next()).toEqual({ done: false, value: "hi on win32" });
 	run.pressCtrlC();
 	await outputOf(run);
 });
