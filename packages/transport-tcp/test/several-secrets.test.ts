@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { deriveKey } from "@skein/kernel/derive-key";
 import { connectSocket, createTrust, listenServer, type Trust, tryOffers } from "@skein/transport";
@@ -103,4 +103,24 @@ it("a node older than 0.3.0 is taken to have the last secret", async () => {
 	await once(socket, "secureConnect");
 	expect(socket.authorized).toBe(true);
 	socket.destroy();
+});
+
+// The alert depends on the listener's OpenSSL: for a wrong key, 3.0 sends illegal_parameter, and 3.5 decrypt_error.
+it.each([
+	["handshake_failure", 40],
+	["illegal_parameter", 47],
+	["decrypt_error", 51],
+])("the TLS alert %s is explained as a different secret, and the next secret is tried", async (_, alert) => {
+	let attempts = 0;
+	const server = createTcpServer((socket) => {
+		attempts += 1;
+		// A record of the type alert, with two bytes: the level fatal, and the description.
+		socket.once("data", () => socket.end(Uint8Array.of(21, 3, 3, 0, 2, 2, alert)));
+	}).listen(0, "127.0.0.1");
+	await once(server, "listening");
+	onTestFinished(() => void server.close());
+	const message = await dial(trustOf(NEW, OLD), (server.address() as AddressInfo).port);
+	expect(message).toMatch(/it has a different `secret`, or a different cluster name$/);
+	// Each secret is offered with its name and without.
+	expect(attempts).toBe(4);
 });
