@@ -138,3 +138,24 @@ it("skein durable cancel lets a run undo its work, and with --force ends it at o
 	expect(await skein("cancel", id, "--force")).toBe(`${id}: cancelled\n`);
 	expect(await skein("show", id)).toMatch(/cancelled.*step hotel/s);
 });
+
+it("`skein top` shows no failed call of a sleeping run, and none of Skein's own functions", async () => {
+	const folder = join(log, "..");
+	await using runtime = await createRuntime({
+		transport: `unix://${join(folder, "node")}`,
+		pool: { threads: 1 },
+		durable: { store: `file:${join(folder, "runs")}` },
+	});
+	await runtime.run(async () => asleep(await durable().spawnFn(books, log)));
+	const { code, stdout, stderr } = await runCommand(process.execPath, [
+		CLI,
+		"top",
+		"--json",
+		"--seed",
+		`unix://${join(folder, "node")}`,
+	]);
+	expect([code, stderr]).toEqual([0, ""]);
+	const { troubles, functions } = JSON.parse(stdout);
+	expect(functions).toMatchObject([{ function: "skein-e2e/books", open: 0, ok: 1, failed: 0 }]);
+	expect(troubles).toEqual([]);
+});
