@@ -27,8 +27,13 @@ function frameOf(kind: FrameKind, call: number, size: number): Frame {
 
 type Post = (post: () => void, transfers: boolean) => void;
 
-/** Sends calls 1, 2 and 3, of which the second is posted by `second`. Returns the distinct bytes that each one brings. */
-function sendThree(kind: FrameKind, size: number, second: Post): { payload: number[]; attached: number[] }[] {
+/** Sends the calls, of which the second is posted by `second`. Returns the distinct bytes that each one brings. */
+function send(
+	kind: FrameKind,
+	size: number,
+	second: Post,
+	calls = [1, 2, 3],
+): { payload: number[]; attached: number[] }[] {
 	const { port1, port2 } = new MessageChannel();
 	const shared = allocateRing();
 	let post: Post | undefined;
@@ -38,7 +43,7 @@ function sendThree(kind: FrameKind, size: number, second: Post): { payload: numb
 		else post(real, moved !== undefined);
 	};
 	const sender = new FrameSender(new RingWriter(openRing(shared)), { postMessage }, 0);
-	for (const call of [1, 2, 3]) {
+	for (const call of calls) {
 		post = call === 2 ? second : undefined;
 		sender.send(frameOf(kind, call, size));
 	}
@@ -72,7 +77,7 @@ describe.each(
 			if (transfers) throw new DOMException("Cannot transfer object of unsupported type.", "DataCloneError");
 			post();
 		};
-		expect(sendThree(kind, size, refuse)).toEqual([whole(1), whole(2), whole(3)]);
+		expect(send(kind, size, refuse)).toEqual([whole(1), whole(2), whole(3)]);
 	});
 
 	it("arrives without its buffers if it cannot be posted at all, and a warning names the cause", () => {
@@ -80,11 +85,13 @@ describe.each(
 		const fail: Post = () => {
 			throw new RangeError("out of memory");
 		};
-		expect(sendThree(kind, size, fail)).toEqual([whole(1), { payload, attached: [] }, whole(3)]);
+		expect(send(kind, size, fail)).toEqual([whole(1), { payload, attached: [] }, whole(3)]);
 		expect(warn.mock.calls).toEqual([[expect.stringContaining("out of memory"), expect.anything()]]);
+		// The receiver must not depend on the message of a later frame.
+		expect(send(kind, size, fail, [1, 2])).toEqual([whole(1), { payload, attached: [] }]);
 	});
 
 	it("does not get the buffers of the next frame if its message is lost", () => {
-		expect(sendThree(kind, size, () => undefined)).toEqual([whole(1), { payload, attached: [] }, whole(3)]);
+		expect(send(kind, size, () => undefined)).toEqual([whole(1), { payload, attached: [] }, whole(3)]);
 	});
 });
