@@ -21,6 +21,8 @@ const directory = mkdtempSync(join(tmpdir(), "skein-data-"));
 /** Three times the memory of a store. */
 const ROWS = Array.from({ length: 1_200 }, (_, n) => ({ key: (n * 7) % 1_200, text: `${n}`.padEnd(10_000) }));
 const compressed = readJsonl<(typeof ROWS)[0]>(join(directory, "rows.gz"), { partitionSize: "1536Ki" });
+/** The two rows of each group are in different partitions. */
+const plain = readJsonl<(typeof ROWS)[0]>(join(directory, "rows.jsonl"), { partitionSize: "1536Ki" });
 const keysIn = async (name: string) =>
 	(await readJsonl<{ key: number }>(join(directory, name)).toArray()).map(({ key }) => key);
 let nodes: NodeProcess[];
@@ -43,7 +45,9 @@ async function serveCsv(context: TestContext, csv: Buffer, before?: (from: numbe
 }
 
 beforeAll(async () => {
-	writeFileSync(join(directory, "rows.gz"), gzipSync(ROWS.map((row) => JSON.stringify(row)).join("\n")));
+	const lines = ROWS.map((row) => JSON.stringify(row)).join("\n");
+	writeFileSync(join(directory, "rows.jsonl"), lines);
+	writeFileSync(join(directory, "rows.gz"), gzipSync(lines));
 	store = await startRealStore();
 	useStore();
 	const config = join(directory, "a.json");
@@ -155,16 +159,25 @@ it("takes a partition that exceeds the stores' memory through a placed stage, in
 		expect(await compressed.toArray()).toEqual(ROWS);
 	}));
 
-it("groups such a partition, with the rows of each key in order", () =>
+it.each([
+	["such a partition", compressed],
+	["as many rows from several partitions", plain],
+])("groups %s in order, in tasks of bounded size, and not through the program", (_, rows) =>
 	runtime.run(async () => {
-		const groups = Map.groupBy(ROWS, ({ key }) => key % 600);
-		const textOf = (key: number) => groups.get(key)!.reduce((all, { text }) => all + text, "");
-		expect(await joined(compressed).toArray()).toEqual(
-			Array.from({ length: 600 }, (_, key) => ({ key, value: textOf(key) })),
+		const before = runtime.metrics().traffic.received;
+		const groups = await joined(rows).toArray();
+		const received = runtime.metrics().traffic.received - before;
+		const wordsOf = (key: number) => ROWS.filter((row) => row.key % 600 === key).map(({ text }) => text.trim());
+		expect(groups).toMatchObject(
+			Array.from({ length: 600 }, (_, key) => ({ key, words: wordsOf(key), length: 20_000 })),
 		);
-	}));
+		for (const ofTask of Map.groupBy(groups, ({ task }) => task).values())
+			expect(ofTask.length * 20_000).toBeLessThanOrEqual(1_536 * 1_024);
+		expect(received).toBeLessThan(ROWS.length * 10_000);
+	}),
+);
 
-it("sorts such a partition, and writes each row once although a node is lost", () =>
+it("sorts a partition that exceeds the stores' memory, and writes each row once although a node is lost", () =>
 	runtime.run(async () => {
 		const killed = join(directory, "killed");
 		await killingB(sorted(compressed), killed).writeJsonl(`${directory}/out/`);
