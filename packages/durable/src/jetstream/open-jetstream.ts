@@ -3,6 +3,7 @@ import {
 	AckPolicy,
 	DiscardPolicy,
 	JetStreamApiError,
+	type JetStreamManager,
 	jetstreamManager,
 	RetentionPolicy,
 	type StreamConfig,
@@ -38,17 +39,8 @@ export async function openJetStream(connection: NatsConnection, options: QueueOp
 export async function openQueue(connection: NatsConnection, options: QueueOptions): Promise<RunQueue> {
 	const manager = await jetstreamManager(connection);
 	const add = async (of: StreamName, more: object): Promise<void> => {
-		// An account at its limits refuses to add even a stream that exists. If the server cannot show it, adding it reports the cause.
-		const existing = await manager.streams.info(STREAMS[of]).catch((error: unknown) => {
-			if (!(error instanceof JetStreamApiError)) throw error;
-		});
-		if (existing !== undefined) return warnIfDiscarding(existing.config);
 		const stream = { name: STREAMS[of], subjects: [`skein.${of}.*`], ...STREAM_DEFAULTS, ...more };
-		try {
-			await replicated(connection, (copies, size) => manager.streams.add({ ...stream, ...size, num_replicas: copies }));
-		} catch (error) {
-			if (!(error instanceof JetStreamApiError && error.code === NAME_IN_USE)) throw error;
-		}
+		await replicated(connection, (copies, size) => addIfMissing(manager, { ...stream, ...size, num_replicas: copies }));
 	};
 	await add("runs", { retention: RetentionPolicy.Workqueue, discard_new_per_subject: true });
 	await add("ends", {
@@ -88,6 +80,24 @@ export async function openQueue(connection: NatsConnection, options: QueueOption
 	const queue = new RunQueue(connection, manager, { ...options, lease });
 	await queueDrain.follow(queue);
 	return queue;
+}
+
+/** It does not look for the stream first, because a cluster ignores that request while another node creates the stream. */
+async function addIfMissing(
+	{ streams }: JetStreamManager,
+	config: Partial<StreamConfig> & { name: string },
+): Promise<void> {
+	try {
+		await streams.add(config);
+	} catch (error) {
+		if (!(error instanceof JetStreamApiError)) throw error;
+		// An account at its limits refuses to add even a stream that exists. If the server cannot show it, the first error is the cause.
+		const existing = await streams.info(config.name).catch((failure: unknown) => {
+			if (!(failure instanceof JetStreamApiError)) throw failure;
+		});
+		if (existing !== undefined) warnIfDiscarding(existing.config);
+		else if (error.code !== NAME_IN_USE) throw error;
+	}
 }
 
 function warnIfDiscarding({ name, discard, max_bytes: bytes, max_msgs: records }: StreamConfig): void {

@@ -1,7 +1,10 @@
 // Tests the store in accounts and streams that have a size limit.
 import { randomBytes } from "node:crypto";
+import { connect, TimeoutError } from "@nats-io/transport-node";
+import { realClock } from "@skein/kernel";
 import { startNatsCluster, startNatsServer, unpackNatsServer } from "@skein/testkit";
 import { expect, it, onTestFinished, type TestContext, vi } from "vitest";
+import { openQueue } from "../../src/jetstream/open-jetstream.js";
 import type { RunQueue } from "../../src/jetstream/run-queue.js";
 import { HOUR, openNats } from "../jetstream/open-nats.js";
 
@@ -86,3 +89,14 @@ it.for(["max_bytes", "max_msgs"])(
 		expect(warnings()).toEqual([expect.stringContaining(`nats stream edit ${name} --discard new`)]);
 	},
 );
+
+it("a node does not look up the streams that another has just created, because a cluster would not respond yet", async (context) => {
+	const { uri } = await openNats(context);
+	const connection = await connect({ servers: uri });
+	onTestFinished(() => connection.close());
+	const request = connection.request.bind(connection);
+	vi.spyOn(connection, "request").mockImplementation((subject, ...rest) =>
+		subject.startsWith("$JS.API.STREAM.INFO.") ? Promise.reject(new TimeoutError()) : request(subject, ...rest),
+	);
+	await expect(openQueue(connection, { clock: realClock, keep: HOUR, lease: HOUR })).resolves.toBeDefined();
+});
