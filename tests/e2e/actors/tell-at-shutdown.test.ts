@@ -120,3 +120,30 @@ process.kill(process.getBuiltinModule("node:child_process").spawn("cat").pid, "S
 process.kill(process.pid, "SIGKILL");`);
 	expect({ stdout, stderr }).toEqual({ stdout: "0\n", stderr: "" });
 });
+
+it.for([
+	[
+		"is read-only",
+		'Object.defineProperty(process, "kill", { writable: false });',
+		"process.kill(process.pid, 0)",
+		"true",
+	],
+	[
+		"is a mock",
+		'mock.method(process, "kill", () => true);',
+		"process.kill(7) && process.kill.mock.calls[0].arguments",
+		"[ 7 ]",
+	],
+])("a program with actors works if its process.kill %s", async ([, prepare, use, printed]) => {
+	using project = userProject({
+		"actors.js": ACTORS,
+		"app.js": `import { mock } from "node:test";
+import { spawnActor } from "skein";
+import { Printer } from "./actors.js";
+${prepare}
+await spawnActor(Printer).print("started");
+console.log(${use});`,
+	});
+	const { stdout, stderr } = await project.node("app.js");
+	expect(stdout, stderr).toBe(`started ${printed}\n`);
+});

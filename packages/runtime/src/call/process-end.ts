@@ -31,12 +31,13 @@ function watchOwnSignals(): Set<() => void> {
 	const all = new Set<() => void>();
 	// A worker thread does not see the program's handlers, and the first process of a container ignores a signal without one.
 	if (!isMainThread || process.pid === 1) return all;
-	const kill = process.kill.bind(process);
-	process.kill = (pid, signal) => {
-		const name = signal ?? "SIGTERM";
-		const isFatal = pid === process.pid && FATAL_SIGNALS.has(name) && process.listenerCount(name as string) === 0;
+	const apply = (kill: typeof process.kill, self: unknown, args: Parameters<typeof process.kill>): true => {
+		const name = args[1] ?? "SIGTERM";
+		const isFatal = args[0] === process.pid && FATAL_SIGNALS.has(name) && process.listenerCount(name as string) === 0;
 		if (isFatal) for (const listener of all) listener();
-		return kill(pid, signal);
+		return kill.apply(self, args);
 	};
+	// A proxy keeps the members of a test's mock. If the property is read-only, only `exit` calls the listeners.
+	Reflect.set(process, "kill", new Proxy(process.kill, { apply }));
 	return all;
 }
