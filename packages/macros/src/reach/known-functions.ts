@@ -261,8 +261,8 @@ export function importsOf(file: string, code: string): FoundImport[] {
 	return found;
 }
 
-/** Blank space, comments and plain import statements at the start of a module. */
-const HEADER = /^(?:[\s;]+|\/\/.*|\/\*[\s\S]*?\*\/|import\b[\w$\s,*{}]*(?:"[^"\\\n]+"|'[^'\\\n]+'))*/;
+/** Blank space, comments and plain import statements at the start of a module. Without a limit, the match could overflow the stack. */
+const HEADER = /^(?:[\s;]+|\/\/.*|\/\*[\s\S]*?\*\/|import\b[\w$\s,*{}]*(?:"[^"\\\n]+"|'[^'\\\n]+')){0,100000}/;
 /** Every import has one of these forms. A slash may begin a comment, and a dot `import.source(…)`. */
 const MAY_IMPORT = /\bfrom\s*["'/]|\bimport\s*(?:["'(/]|\.(?!meta\b))/;
 

@@ -35,3 +35,7 @@ it.each([
 it("finds an import whose path contains a quote", () => {
 	expect(specifiers(`import "./it's.js"; import './"a".js'; act();`)).toEqual(["./it's.js", './"a".js']);
 });
+
+it("finds an import after millions of comments", () => {
+	expect(specifiers(`${"//\n".repeat(3_000_000)}import "./a.js";`)).toEqual(["./a.js"]);
+});
