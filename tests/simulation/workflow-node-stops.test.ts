@@ -436,7 +436,8 @@ it("R6 a step that always throws such an error is repeated ten times while other
 
 const missesTenTimes = distributed({ idempotent: true }, () =>
 	orRefund(async () => {
-		if ((uses += 1) > 10) return credit();
+		uses += 1;
+		if (uses > 10) return credit();
 		await pause(5_000);
 		throw new SkeinError("SKEIN_ACTOR_GONE", "the actor has ended with its node");
 	}),
