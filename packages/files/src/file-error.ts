@@ -122,6 +122,7 @@ const WRITE_MESSAGES: ErrnoMessages = {
 	ENOSPC: ["ENOSPC", "the disk is full"],
 	ENOTEMPTY: ["ENOTEMPTY", "the directory is not empty"],
 	EPERM: ["EACCES", "permission to write is denied"],
+	ERR_ACCESS_DENIED: ["EACCES", "Node's --permission forbids this path, or fsync, which it disables for all paths"],
 	EROFS: ["EROFS", "its file system is read-only"],
 	EXDEV: ["EXDEV", "the new name is on another file system"],
 };
@@ -135,4 +136,5 @@ const READ_MESSAGES: ErrnoMessages = {
 	ENOENT: ["ENOENT", "no such file or directory"],
 	ENOTDIR: ["ENOTDIR", "a component of the path is not a directory"],
 	EPERM: ["EACCES", "permission to read is denied"],
+	ERR_ACCESS_DENIED: ["EACCES", "Node's --permission forbids reading it; add it to --allow-fs-read"],
 };
