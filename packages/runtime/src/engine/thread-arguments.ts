@@ -75,9 +75,8 @@ export class ThreadArguments {
 
 	#examine(modules: readonly string[], how: "inProgram" | "inModules"): Names.ArgumentFindings {
 		// A bundle was examined when it was built, and may run without the parser.
-		const own = modules.filter(isOwn);
-		if (own.length > 0 && own.every((module) => findMarks(module).length > 0))
-			return { ...findingsOfMarks(own.flatMap(findMarks)), needsLoader: false };
+		const marks = findMarks(modules.filter(isOwn));
+		if (marks.length > 0) return { ...findingsOfMarks(marks), needsLoader: false };
 		const { ArgumentCheck } = require("@skein/macros/names") as typeof Names;
 		this.#check ??= new ArgumentCheck([...this.#program]);
 		return this.#check[how](modules);
@@ -87,9 +86,16 @@ export class ThreadArguments {
 /** Installed packages are not examined. */
 const isOwn = (module: string): boolean => module !== "" && !/[\\/]node_modules[\\/]/.test(module);
 
-function findMarks(module: string): string[] {
-	const file = module.startsWith("file:") ? new URL(module) : module;
-	return existsSync(file) ? readArgumentsMarks(readFileSync(file, "utf8")) : [];
+/** Empty unless each of the modules has marks. */
+function findMarks(modules: readonly string[]): string[] {
+	const all: string[] = [];
+	for (const module of modules) {
+		const file = module.startsWith("file:") ? new URL(module) : module;
+		const marks = existsSync(file) ? readArgumentsMarks(readFileSync(file, "utf8")) : [];
+		if (marks.length === 0) return [];
+		all.push(...marks);
+	}
+	return all;
 }
 
 const notChecked = (error: unknown): string =>
