@@ -74,8 +74,9 @@ export {
 export type { ArgumentsOf, Received, StandIn } from "./place/stand-in.js";
 export { type MountMetrics, openMounts } from "./runtime-metrics.js";
 export { callAt, callHere } from "./service/call-at.js";
-export { connectNats, replicated, unlessOtherWrote } from "./service/connect-nats.js";
+export { connectNats } from "./service/connect-nats.js";
 export { currentAmounts, currentCaller, currentService, currentThreads } from "./service/current-service.js";
+export { replicated, unlessOtherWrote } from "./service/jetstream-requests.js";
 export type { LazyService, NodeStop, ServiceSettings } from "./service/node-service.js";
 export { openTrust } from "./service/open-trust.js";
 export { type NodeLogLine, subscribeToNodeLog, writeNodeLog } from "./service/own-log.js";

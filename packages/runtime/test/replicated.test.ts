@@ -2,7 +2,7 @@
 import type { NatsConnection } from "@nats-io/transport-node";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { replicated } from "../src/service/connect-nats.js";
+import { replicated } from "../src/service/jetstream-requests.js";
 
 /** A cluster that refuses three replicas for so many milliseconds. Its `create` resolves with the number of replicas. */
 function createCluster(lacksPeersMs: number) {

@@ -6,7 +6,8 @@ import { jetstream } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
 import { type LeaseClaim, type LeaseStore, takeLease } from "@skein/cluster";
 import type { NatsOptions } from "@skein/transport-nats";
-import { connectNats, createShared, unlessOtherWrote } from "../service/connect-nats.js";
+import { connectNats } from "../service/connect-nats.js";
+import { createShared, unlessOtherWrote } from "../service/jetstream-requests.js";
 
 export interface SplitLeaseOptions {
 	/** The address of the server, `nats://host:port`. */
