@@ -23,8 +23,8 @@ async function prepare(row: string, id?: string) {
 	const record = { version: 1, code: "", inputs: "", id: id ?? directory.id, replaces: true };
 	const writer = new PartWriter(job, directory, { sink, resume: id !== undefined, record, resumed });
 	const process = async (_: unknown, outputOf: (suffix: string) => { address: string }) => {
-		await writeRows(sink, outputOf("").address, Readable.from([[row]]));
-		return [{ suffix: "", summary: { rows: 1 } }];
+		const file = await writeRows(sink, outputOf("").address, Readable.from([[row]]));
+		return [{ suffix: "", file }];
 	};
 	await writer.write({ setTotal() {}, process } as unknown as Pipeline, Array(1).fill({}));
 	return { directory, writer };

@@ -1,5 +1,5 @@
 // Lets another job, a user or a failure act between two steps of a writer.
-import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -15,7 +15,7 @@ import { OutputDirectory } from "../src/job/output-directory.js";
 import { PartWriter } from "../src/job/part-writer.js";
 import { numbered, type Pipeline } from "../src/job/pipeline.js";
 import { RECORD_NAME } from "../src/job/resume-record.js";
-import type { Output, Task } from "../src/task/task.js";
+import type { Output, Task, TaskResult } from "../src/task/task.js";
 
 const MARKER = ".skein-incomplete";
 const { signal } = new AbortController();
@@ -62,6 +62,7 @@ it("removes a part that the earlier job renames during the takeover", async () =
 });
 
 it("does not rely on a hidden part that the run which it continues may still rename (W1)", async () => {
+	for (const number of ["000001", "000002"]) writeFileSync(at(`.skein-size-${number}.0`), "");
 	const directory = await OutputDirectory.open(job, `file:${path}/`, sink);
 	await directory.list();
 	const record = { version: 1, code: "", inputs: "", id: "other", replaces: false };
@@ -107,8 +108,8 @@ const giving = (results: readonly unknown[][]) =>
 				results.map(async (rows, n) => {
 					const suffix = n === results.length - 1 ? "" : `-0-${numbered(n)}`;
 					const { sink, address } = outputOf(suffix);
-					const columns = rows.length > 0 ? await writeRows(sink, address, Readable.from([rows])) : undefined;
-					return { suffix, columns, summary: { rows: rows.length } };
+					const file = rows.length > 0 ? await writeRows(sink, address, Readable.from([rows])) : undefined;
+					return { suffix, file };
 				}),
 			),
 	}) as unknown as Pipeline;
@@ -180,6 +181,31 @@ describe("a resumed partition with several parts", () => {
 		expect(await finish("xy", replaces)).toBe("xy");
 	});
 
+	it.each([
+		["part-000000.txt", "a", false],
+		["part-000000-0-000000.txt", "ab", false],
+		[".skein-new-000000.first", "a", true],
+		[".skein-new-000000-0-000000.first", "ab", true],
+	])("is written again if %s has another size", async (name, letters, replaces) => {
+		const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		for (const text of ["", "too long\n"]) {
+			rmSync(at("out"), { recursive: true, force: true });
+			await run(letters, replaces);
+			writeFileSync(at(`out/${name}`), text);
+			expect(await finish(letters, replaces)).toBe(letters);
+		}
+		expect(warn.mock.calls.join()).toContain(`${name} does not have the size`);
+	});
+
+	it("does not accept the size that a part had before it was written again", async () => {
+		vi.spyOn(process, "emitWarning").mockReturnValue();
+		await run("a");
+		rmSync(at("out/part-000000.txt"));
+		await run("€");
+		truncateSync(at("out/part-000000.txt"), "a\n".length);
+		expect(await finish("€")).toBe("€");
+	});
+
 	it("does not keep the last part of an earlier run if a later one has no rows for it", async () => {
 		await run("ab");
 		rmSync(at("out/part-000000-0-000000.txt"));
@@ -203,11 +229,12 @@ describe("a Parquet part that lacks a column", () => {
 		{ a: 2, b: null },
 		{ a: 3, b: "x" },
 	];
-	async function run({ input, output }: Task): Promise<void> {
+	async function run({ input, output }: Task): Promise<Partial<TaskResult>> {
 		if (input.kind !== "files" || output.kind !== "file") throw new Error("unexpected task");
 		const read = () => readPartition(input.source, input.partition, { signal, onBadRow() {} });
 		// The result of the first attempt is lost.
-		for (const _ of [1, 2]) await writeRows(output.sink, output.address, read());
+		await writeRows(output.sink, output.address, read());
+		return { file: await writeRows(output.sink, output.address, read()) };
 	}
 	const widening = { ...job, run } as unknown as Job;
 	async function rowsOf(address: string): Promise<unknown[]> {

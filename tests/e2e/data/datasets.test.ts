@@ -414,6 +414,20 @@ describe("writers", () => {
 		expect(await readLines(at("out/")).toArray()).toEqual(["first!", "last!"]);
 	});
 
+	it("resume with a part that was truncated after the job had finished", async () => {
+		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		await fromItems(["old"]).writeLines(at("replaced/"));
+		for (const to of ["replaced/", "new/"]) {
+			await write(to, true);
+			writeFileSync(at(`${to}part-000000.txt`), "fir");
+			rmSync(at("log"));
+			await write(to, true);
+			expect(await readLines(at(to)).toArray()).toEqual(["first!", "last!"]);
+			expect(read("log")).toBe("first\n");
+		}
+		expect(warn).toHaveBeenCalledTimes(2);
+	});
+
 	it("resume with a deleted part of a partition that has several", async () => {
 		const items = [..."abc"].map((letter) => letter.repeat(150_000));
 		writeFileSync(at("a.txt.gz"), gzipSync(items.join("\n")));

@@ -84,6 +84,13 @@ export type Batches = AsyncIterable<readonly unknown[]>;
 /** Describes each column of a written file. */
 export type Columns = readonly string[];
 
+/** A file that a writer has stored. */
+export interface StoredFile {
+	readonly bytes: number;
+	/** Those of a CSV or Parquet file, with their types if it stores them. */
+	readonly columns: Columns | undefined;
+}
+
 /** What a writer was asked to write. */
 export interface Sink {
 	readonly format: "lines" | "jsonl" | "csv" | "parquet";
@@ -108,13 +115,10 @@ export type ReadPartition = (
 	options: { readonly signal: AbortSignal; readonly onBadRow: (row: BadRow) => void },
 ) => AsyncIterable<unknown[]>;
 
-/**
- * Writes the whole file, or nothing if `batches` throws. It replaces an existing file and creates missing directories.
- * @returns the columns of a CSV or Parquet file, with their types if it stores them
- */
+/** Writes the whole file, or nothing if `batches` throws. It replaces an existing file and creates missing directories. */
 export type WriteRows = (
 	sink: Sink,
 	address: string,
 	batches: Batches,
 	options?: Pick<WriteFileOptions, "signal" | "isKnown">,
-) => Promise<Columns | undefined>;
+) => Promise<StoredFile>;

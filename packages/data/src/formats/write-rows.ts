@@ -16,8 +16,16 @@ export const writeRows: WriteRows = async (sink, address, batches, options) => {
 		columns = yield* encode(isTsv ? { ...sink, options: { separator: "\t", ...sink.options } } : sink, batches);
 	}
 	const isCompressed = sink.format !== "parquet" && /\.gz$/i.test(address);
-	await writeFile(address, isCompressed ? gzip(chunks()) : chunks(), options);
-	return columns;
+	let bytes = 0;
+	async function* counted(): AsyncGenerator<Uint8Array> {
+		for await (const chunk of isCompressed ? gzip(chunks()) : chunks()) {
+			const encoded = typeof chunk === "string" ? Buffer.from(chunk) : chunk;
+			bytes += encoded.length;
+			yield encoded;
+		}
+	}
+	await writeFile(address, counted(), options);
+	return { bytes, columns };
 };
 
 /** Reads no row before the file is open. An error of the rows destroys the stream, whose reader gets it. */

@@ -25,7 +25,7 @@ export const HIDDEN_PREFIX = ".skein-new-";
 const CLAIM_PREFIX = ".skein-writer-";
 /** Eight digits are more likely a date in the name of a user's file. */
 const PART = /^part-\d{6,7}(?:-\d+-\d{6,})*\.(?:txt|jsonl|csv|parquet)$/;
-const BOOKKEEPING = /^\.skein-(?:dataset|empty|split|new)[^/]+$/;
+const BOOKKEEPING = /^\.skein-(?:dataset|empty|split|size|new)[^/]+$/;
 const CONCURRENCY = 16;
 /** Once the job has stopped, a request to a store that takes this long ends the clean-up. */
 const CLEANUP_TIMEOUT_MS = 5_000;
@@ -144,7 +144,7 @@ export class OutputDirectory {
 
 	/** Leaves out the claims, and the hidden parts of other jobs that have one. */
 	async list(): Promise<Set<string>> {
-		const names = (await this.#find("")).map(({ address }) => address.slice(this.address.length));
+		const names = [...(await this.files()).keys()];
 		const claims = names.filter((name) => name.startsWith(CLAIM_PREFIX) && name !== this.#claim);
 		if (this.#earlierClaims === undefined && names.includes(INCOMPLETE_MARKER)) this.#refuseOtherFormat(names);
 		this.wasIncomplete ??= names.includes(INCOMPLETE_MARKER);
@@ -153,10 +153,9 @@ export class OutputDirectory {
 		return new Set(names.filter((name) => this.owns(this.address + name) && !isTaken(name)));
 	}
 
-	/** The size and the modification time of each file, by its name. */
-	async stamps(): Promise<Map<string, string>> {
-		const files = await this.#find("");
-		return new Map(files.map((file) => [file.address.slice(this.address.length), `${file.size} ${file.modified}`]));
+	/** All files, by their names. */
+	async files(): Promise<Map<string, ListedFile>> {
+		return new Map((await this.#find("")).map((file) => [file.address.slice(this.address.length), file]));
 	}
 
 	write(name: string, text = ""): Promise<void> {

@@ -2,10 +2,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { openFile } from "@skein/files";
 import { invalid } from "../check-arguments.js";
-import type { Columns, Sink } from "../formats/format.js";
+import type { Columns, Sink, StoredFile } from "../formats/format.js";
 import { createSource, type WriteCsvOptions } from "../formats/options.js";
 import { partitionsOf } from "../formats/partitions.js";
 import type { Job } from "./job.js";
+import { collect } from "./map-in-order.js";
 
 const MAX_HEADER_BYTES = 64 * 1024;
 
@@ -41,17 +42,20 @@ export class PartColumns {
 		this.#parts.set(number, found === expected ? first : columns);
 	}
 
-	/** Rewrites a Parquet part whose columns are fewer, narrower or in another order. Call it when all parts are added. */
-	async widen(number: string, from: string, to: string): Promise<boolean> {
-		if (this.#types.size === 0) return false;
+	/**
+	 * Rewrites a Parquet part whose columns are fewer, narrower or in another order. Call it when all parts are added.
+	 * @returns undefined if the part needs no change
+	 */
+	async widen(number: string, from: string, to: string): Promise<StoredFile | undefined> {
+		if (this.#types.size === 0) return undefined;
 		this.#schema ??= this.#orderTypes();
-		if (isDeepStrictEqual(this.#parts.get(number)?.map(nameAndType), Object.entries(this.#schema))) return false;
+		if (isDeepStrictEqual(this.#parts.get(number)?.map(nameAndType), Object.entries(this.#schema))) return undefined;
 		const source = createSource("parquet", from, {});
 		const sink = { ...this.#sink, options: { ...this.#sink.options, columns: this.#schema } };
 		const output = { kind: "file", sink, address: to } as const;
-		for await (const partition of partitionsOf(source, { partitionBytes: Infinity, signal: this.#job.signal }))
-			await this.#job.run({ input: { kind: "files", source, partition }, steps: [], output });
-		return true;
+		const [partition] = await collect(partitionsOf(source, { partitionBytes: Infinity, signal: this.#job.signal }));
+		const input = { kind: "files", source, partition: partition! } as const;
+		return (await this.#job.run({ input, steps: [], output })).file;
 	}
 
 	#orderTypes(): Record<string, string> {

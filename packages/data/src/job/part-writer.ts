@@ -13,7 +13,7 @@
  *     write ids: the later one after it has removed the marker, and the earlier one if it finds no marker.
  */
 import { Readable } from "node:stream";
-import { forEachConcurrently } from "@skein/files";
+import { forEachConcurrently, type ListedFile } from "@skein/files";
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import { INCOMPLETE_MARKER } from "../formats/addresses.js";
 import type { Sink } from "../formats/format.js";
@@ -38,6 +38,9 @@ interface PartOptions {
 const EMPTY_PREFIX = ".skein-empty-";
 /** Lists the parts of a partition that has, or had, several. Until all are in place, it lists one that never exists. */
 const SPLIT_PREFIX = ".skein-split-";
+/** Its name has the number of a part, and the size with which that was written. It exists before the part is finished. */
+const SIZE_PREFIX = ".skein-size-";
+const PROGRESS_PREFIXES = [EMPTY_PREFIX, SPLIT_PREFIX, SIZE_PREFIX];
 /** A widened part has its own hidden name: its task may be retried, and a late attempt may write the narrow one again. */
 const WIDE = ".wide";
 
@@ -77,15 +80,16 @@ export class PartWriter {
 		const start = (piece: Piece) => job.own(this.#writePartition(pipeline, piece, numbered(count++)));
 		await collect(mapInOrder(listed ?? pipeline.pieces, start, job.summaryLimits));
 		await this.#forEachPart(async (number, address) => {
-			if (!(await this.#columns.widen(number, address, this.#hiddenAddress(number + WIDE)))) return;
-			await this.#add(number, WIDE);
+			const widened = await this.#columns.widen(number, address, this.#hiddenAddress(number + WIDE));
+			if (widened === undefined) return;
+			await this.#add(number, widened.bytes, WIDE);
 			if (record.replaces) await this.#directory.remove([this.#stagedName(number)]);
 		});
 		if (this.#parts.size > 0) return;
 		job.refuseOnlyBadRows();
 		// Readers take a directory without files for a mistake.
-		await writeRows(sink, this.#hiddenAddress(numbered(0)), Readable.from([]), { signal: job.signal });
-		await this.#add(numbered(0));
+		const empty = await writeRows(sink, this.#hiddenAddress(numbered(0)), Readable.from([]), { signal: job.signal });
+		await this.#add(numbered(0), empty.bytes);
 	}
 
 	async commit(): Promise<void> {
@@ -104,10 +108,10 @@ export class PartWriter {
 		for (const [, name] of moves) stale.delete(name);
 		await directory.removeDrafts();
 		const renames = moves.filter(([from, to]) => from !== to);
-		const stamps = resume && record.replaces ? await directory.stamps() : undefined;
+		const files = resume && record.replaces ? await directory.files() : undefined;
 		this.#job.signal.throwIfAborted();
-		if (stamps !== undefined) {
-			const replaced = Object.fromEntries(renames.map(([, name]) => [name, stamps.get(name)]));
+		if (files !== undefined) {
+			const replaced = Object.fromEntries(renames.map(([, name]) => [name, stampOf(files.get(name))]));
 			await directory.write(RECORD_NAME, JSON.stringify({ ...record, parts: [...this.#parts.keys()], replaced }));
 		}
 		if (record.replaces) await directory.write(INCOMPLETE_MARKER);
@@ -157,9 +161,7 @@ export class PartWriter {
 		const directory = this.#directory;
 		this.#begun ??= directory.takeOver().then(async (existing) => {
 			if (existing.has(RECORD_NAME)) await directory.remove([RECORD_NAME]);
-			await directory.remove(
-				[...existing].filter((name) => name.startsWith(EMPTY_PREFIX) || name.startsWith(SPLIT_PREFIX)),
-			);
+			await directory.remove([...existing].filter((name) => PROGRESS_PREFIXES.some((one) => name.startsWith(one))));
 			if (this.#options.resume) await directory.write(RECORD_NAME, JSON.stringify(this.#options.record));
 		});
 		return this.#begun;
@@ -168,14 +170,17 @@ export class PartWriter {
 	async #resume(existing: ReadonlySet<string>): Promise<void> {
 		const { parts, replaced } = this.#options.record;
 		const renamed = new Set(parts);
-		const stamps = replaced && (await this.#directory.stamps());
+		const files = await this.#directory.files();
 		const split = new Set<string>();
 		this.#begun = Promise.resolve();
 		for (const name of existing) {
-			if (replaced?.[name] !== undefined && replaced[name] === stamps?.get(name)) continue;
+			if (replaced?.[name] !== undefined && replaced[name] === stampOf(files.get(name))) continue;
 			const number = /\d[\d-]*/.exec(name)?.[0] ?? "";
 			const staged = [this.#stagedName(number), this.#stagedName(number, WIDE)].find((one) => existing.has(one));
-			if (name === (staged ?? (renamed.has(number) && this.#finalName(number)))) this.#parts.set(number, name);
+			if (name === (staged ?? (renamed.has(number) && this.#finalName(number))) && files.has(name)) {
+				if (files.has(sizeMarker(number, files.get(name)!.size))) this.#parts.set(number, name);
+				else this.#warnOfSize(name);
+			}
 			if (name === EMPTY_PREFIX + number || (this.#parts.has(number) && !number.includes("-"))) this.#done.add(number);
 			if (name === SPLIT_PREFIX + number)
 				for (const one of JSON.parse(await readWhole(this.#directory.address + name))) split.add(one);
@@ -186,7 +191,17 @@ export class PartWriter {
 		const surplus = [...this.#parts.keys()].filter((number) => needsListing(number) && !split.has(number));
 		for (const number of [...missing, ...surplus]) this.#done.delete(number.split("-")[0]!);
 		for (const number of this.#parts.keys()) if (!this.#done.has(number.split("-")[0]!)) this.#parts.delete(number);
+		// A part that is written again may get another size.
+		const current = new Set([...this.#parts].map(([number, name]) => sizeMarker(number, files.get(name)!.size)));
+		await this.#directory.remove([...existing].filter((name) => name.startsWith(SIZE_PREFIX) && !current.has(name)));
 		await this.#forEachPart((number, address) => this.#columns.add(number, address));
+	}
+
+	#warnOfSize(name: string): void {
+		process.emitWarning(
+			`${this.#job.method}: ${this.#directory.address}${name} does not have the size that was recorded for it, so it is written again`,
+			"SkeinWarning",
+		);
 	}
 
 	async #writePartition(pipeline: Pipeline, piece: Piece, partition: string): Promise<void> {
@@ -202,12 +217,12 @@ export class PartWriter {
 		// The parts of an earlier run may divide the rows differently, so they must not complete those of this one.
 		if (isListed) await this.#mark(SPLIT_PREFIX + partition, JSON.stringify([`${partition}-unfinished`]));
 		const written: string[] = [];
-		for (const { summary, suffix, columns } of results) {
+		for (const { suffix, file } of results) {
 			const number = partition + suffix;
-			if (summary.rows > 0) {
+			if (file !== undefined) {
 				written.push(number);
-				await this.#columns.add(number, this.#hiddenAddress(number), resumed === undefined ? columns : undefined);
-				await this.#add(number);
+				await this.#columns.add(number, this.#hiddenAddress(number), resumed === undefined ? file.columns : undefined);
+				await this.#add(number, file.bytes);
 			} else if (resume && suffix === "") await this.#mark(EMPTY_PREFIX + partition);
 		}
 		if (isListed) await this.#mark(SPLIT_PREFIX + partition, JSON.stringify(written));
@@ -218,11 +233,13 @@ export class PartWriter {
 		await this.#directory.write(name, text);
 	}
 
-	async #add(number: string, variant = ""): Promise<void> {
+	async #add(number: string, bytes: number, variant = ""): Promise<void> {
 		const hidden = this.#hiddenName(number + variant);
 		const name = this.#stagedName(number, variant);
+		if (this.#options.resume) await this.#begin();
 		await this.#directory.requireClaim();
 		await this.#directory.requireVisible(hidden);
+		if (this.#options.resume) await this.#directory.write(sizeMarker(number, bytes), "\n");
 		this.#parts.set(number, name);
 		if (name !== hidden) await this.#directory.rename([[hidden, name]]);
 	}
@@ -253,3 +270,7 @@ export class PartWriter {
 		return `part-${number}${this.#directory.extension}`;
 	}
 }
+
+const sizeMarker = (number: string, bytes: number): string => `${SIZE_PREFIX}${number}.${bytes}`;
+
+const stampOf = (file: ListedFile | undefined): string | undefined => file && `${file.size} ${file.modified}`;

@@ -1,7 +1,7 @@
 /** The one distributed function of datasets. It reads a partition, applies the fused steps, and makes the output. */
 import { checkpoint, isThenable } from "@skein/kernel";
 import { findCurrentTask } from "@skein/runtime/seam";
-import type { Columns } from "../formats/format.js";
+import type { StoredFile } from "../formats/format.js";
 import { readPartition } from "../formats/read-partition.js";
 import { writeRows } from "../formats/write-rows.js";
 import { InitialValue, readBlocks } from "./blocks.js";
@@ -89,7 +89,7 @@ async function createOutput(
 			return { blocks: await toEntryBlocks(entries, output, blockBytes) };
 		}
 		case "file":
-			return { columns: await writeUnlessEmpty(batches, output) };
+			return { file: await writeUnlessEmpty(batches, output) };
 	}
 }
 
@@ -112,7 +112,7 @@ async function reduce(batches: Batches, fold: Fold): Promise<unknown> {
 async function writeUnlessEmpty(
 	batches: AsyncGenerator<unknown[]>,
 	{ sink, address }: Output & { kind: "file" },
-): Promise<Columns | undefined> {
+): Promise<StoredFile | undefined> {
 	const first = await batches.next();
 	if (first.done === true) return undefined;
 	async function* all(): AsyncGenerator<unknown[]> {

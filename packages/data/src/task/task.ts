@@ -1,6 +1,6 @@
 /** What a job sends to its tasks, and what they return. All of it is plain data. */
 import type { KeptOffer } from "@skein/runtime/seam";
-import type { BadRow, Columns, Partition, Sink, Source } from "../formats/format.js";
+import type { BadRow, Partition, Sink, Source, StoredFile } from "../formats/format.js";
 
 /** Source code and its build cannot be compared, so the hash is stored under the language of the module. */
 export type CodeHash = Readonly<Partial<Record<"ts" | "js", string>>>;
@@ -106,7 +106,8 @@ export interface TaskResult<Data = Block | string> {
 	readonly summary: Summary;
 	readonly blocks: readonly OutputBlock<Data>[];
 	readonly value?: unknown;
-	readonly columns?: Columns | undefined;
+	/** A task without rows writes none. */
+	readonly file?: StoredFile | undefined;
 	readonly refusal?: Refusal;
 }
 
