@@ -23,6 +23,7 @@ export type { OpenOptions } from "./read/read-settings.js";
 export { removeDrafts } from "./source/local-drafts.js";
 export { lastingVersion } from "./source/spool-file.js";
 export { followGlobalAgent } from "./source/web-request.js";
+export { abortUploads } from "./store/abort-uploads.js";
 export { findWriteId } from "./store/find-write-id.js";
 export { type CopyFilesOptions, type CopyProgress, copyFiles, MAX_NAMED_FAILURES } from "./write/copy-files.js";
 export { type RemoveFileOptions, removeFile } from "./write/remove-file.js";

@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { chmod, mkdir, realpath, stat } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import {
+	abortUploads,
 	findWriteId,
 	forEachConcurrently,
 	type ListedFile,
@@ -181,15 +182,24 @@ export class OutputDirectory {
 	async rename(moves: readonly (readonly [from: string, to: string])[]): Promise<void> {
 		try {
 			await forEachConcurrently(moves, CONCURRENCY, async ([from, to]) => {
-				const id = PART.test(to) && isInBucket(this.address) ? await this.#findWriteId(from) : undefined;
+				const isAbortable = PART.test(to) && isInBucket(this.address);
+				const id = isAbortable ? await this.#findWriteId(from) : undefined;
 				if (id !== undefined) this.#copies.set(to, id);
-				await this.#request((options) => renameFile(this.address, [from, to], options));
+				await this.#request((options) => renameFile(this.address, [from, to], { ...options, isAbortable }));
 			});
 		} catch (error) {
 			if (isSkeinError(error, "SKEIN_FILES_MISSING")) await this.requireClaim();
 			throw error;
 		}
 		if (moves.some(([, to]) => PART.test(to))) await this.requireClaim();
+	}
+
+	/** W8. Call it after their sources are removed, so that no new copy can follow. */
+	async abortCopies(parts: Iterable<string>): Promise<void> {
+		if (!isInBucket(this.address)) return;
+		await forEachConcurrently([...new Set(parts)], CONCURRENCY, (name) =>
+			this.#request((options) => abortUploads(this.address + name, options)),
+		);
 	}
 
 	/** A node on another machine writes a path to its own disk, where the user would not look for it. */

@@ -11,6 +11,8 @@
  *     later job checks its parts after it has removed the marker. One of them then restores the marker.
  * W7  in a bucket, a rename is a copy that can end after a takeover. Stores may ignore conditions on it, so both jobs compare
  *     write ids: the later one after it has removed the marker, and the earlier one if it finds no marker.
+ * W8  where the store allows it, that copy is a multipart upload, which the later job aborts before it completes its output.
+ *     So it cannot end after that, even if the earlier job was killed and checks nothing.
  */
 import { Readable } from "node:stream";
 import { forEachConcurrently, type ListedFile } from "@skein/files";
@@ -103,7 +105,9 @@ export class PartWriter {
 		const earlier = [...found].find((name) => name.startsWith("part-"));
 		await directory.copyMode(earlier, [...this.#parts.values()]);
 		// This stops the renames of an earlier job, so only a later listing has all of its parts.
-		await directory.remove([...found].filter((name) => name.startsWith(HIDDEN_PREFIX)));
+		const abandoned = [...found].filter((name) => name.startsWith(HIDDEN_PREFIX));
+		await directory.remove(abandoned);
+		await directory.abortCopies(abandoned.map((name) => this.#finalName(numberIn(name))));
 		const stale = directory.hadWriter ? await directory.list() : found;
 		for (const [, name] of moves) stale.delete(name);
 		await directory.removeDrafts();
@@ -171,15 +175,17 @@ export class PartWriter {
 		const { parts, replaced } = this.#options.record;
 		const renamed = new Set(parts);
 		const files = await this.#directory.files();
+		const sizeMarkers = [...existing].filter((name) => name.startsWith(SIZE_PREFIX));
+		const recorded = new Set(sizeMarkers.map(numberIn));
 		const split = new Set<string>();
 		this.#begun = Promise.resolve();
 		for (const name of existing) {
 			if (replaced?.[name] !== undefined && replaced[name] === stampOf(files.get(name))) continue;
-			const number = /\d[\d-]*/.exec(name)?.[0] ?? "";
+			const number = numberIn(name);
 			const staged = [this.#stagedName(number), this.#stagedName(number, WIDE)].find((one) => existing.has(one));
 			if (name === (staged ?? (renamed.has(number) && this.#finalName(number))) && files.has(name)) {
 				if (files.has(sizeMarker(number, files.get(name)!.size))) this.#parts.set(number, name);
-				else this.#warnOfSize(name);
+				else if (recorded.has(number)) this.#warnOfSize(name);
 			}
 			if (name === EMPTY_PREFIX + number || (this.#parts.has(number) && !number.includes("-"))) this.#done.add(number);
 			if (name === SPLIT_PREFIX + number)
@@ -193,7 +199,7 @@ export class PartWriter {
 		for (const number of this.#parts.keys()) if (!this.#done.has(number.split("-")[0]!)) this.#parts.delete(number);
 		// A part that is written again may get another size.
 		const current = new Set([...this.#parts].map(([number, name]) => sizeMarker(number, files.get(name)!.size)));
-		await this.#directory.remove([...existing].filter((name) => name.startsWith(SIZE_PREFIX) && !current.has(name)));
+		await this.#directory.remove(sizeMarkers.filter((name) => !current.has(name)));
 		await this.#forEachPart((number, address) => this.#columns.add(number, address));
 	}
 
@@ -270,6 +276,8 @@ export class PartWriter {
 		return `part-${number}${this.#directory.extension}`;
 	}
 }
+
+const numberIn = (name: string): string => /\d[\d-]*/.exec(name)?.[0] ?? "";
 
 const sizeMarker = (number: string, bytes: number): string => `${SIZE_PREFIX}${number}.${bytes}`;
 

@@ -12,8 +12,9 @@ import { errnoOf, fileError, httpFailureOf } from "../file-error.js";
 import { forEachConcurrently } from "../for-each-concurrently.js";
 import { escaped, type StoreAddress } from "./file-in-store.js";
 import { keysBelow, textIn } from "./list-bucket.js";
-import type { ObjectHeaders } from "./object-headers.js";
+import { type ObjectHeaders, WRITE_ID_HEADER } from "./object-headers.js";
 import {
+	abortOpenUploads,
 	abortUpload,
 	beginUpload,
 	completeUpload,
@@ -25,6 +26,7 @@ import {
 	type StoredObject,
 	send,
 } from "./object-requests.js";
+import { isUnavailable } from "./store-errors.js";
 
 /** The size limit of one CopyObject request. */
 const MAX_COPY_BYTES = 5 * 2 ** 30;
@@ -49,6 +51,23 @@ export async function copyObject(copy: ObjectCopy, idleTimer: IdleTimer): Promis
 		idleTimer,
 	);
 	return textIn(text, "ETag") ?? "";
+}
+
+/**
+ * Aborts earlier copies to the key, and copies in a way that a later one can abort: as a multipart upload. A plain copy
+ * may take effect at any time after the store has read its source. It is the fallback for a store without such uploads.
+ */
+export async function copyAbortably(copy: ObjectCopy, idleTimer: IdleTimer): Promise<string> {
+	if (!(await abortOpenUploads(copy.to, idleTimer))) return copyObject(copy, idleTimer);
+	try {
+		return await copyInParts(copy, idleTimer);
+	} catch (error) {
+		// As ENOENT, it would mean that the source is gone, which a retry takes for success.
+		if (httpFailureOf(error).refusal === "NoSuchUpload")
+			throw fileError("EBUSY", `${nameOf(copy.to)} was not stored, because another writer aborted the copy`, error);
+		if (!isUnavailable(error)) throw error;
+		return copyObject(copy, idleTimer);
+	}
 }
 
 /** R2. Many stores ignore or reject a condition on DELETE. @param tag the ETag that it must still have */
@@ -174,13 +193,16 @@ const forEachKey = (moves: readonly KeyMove[], idleTimer: IdleTimer, work: (move
 	forEachConcurrently(moves, CONCURRENCY, (move) => retryStep(move.from, idleTimer, () => work(move)));
 
 async function copyInParts({ from, to, headers }: ObjectCopy, idleTimer: IdleTimer): Promise<string> {
-	const { state, tag, headers: own } = await headObject(from, idleTimer);
-	const upload = await beginUpload(to, headers ?? own, idleTimer);
-	const tags = new Array<string>(Math.ceil(state.size / COPY_PART_BYTES));
+	const { state, tag, headers: own, writeId } = await headObject(from, idleTimer);
+	const preserved = writeId === null ? own : { ...own, [WRITE_ID_HEADER]: writeId };
+	const upload = await beginUpload(to, headers ?? preserved, idleTimer);
+	const tags = new Array<string>(Math.max(1, Math.ceil(state.size / COPY_PART_BYTES)));
 	try {
 		await forEachConcurrently([...tags.keys()], CONCURRENCY, async (index) => {
 			const range = `bytes=${index * COPY_PART_BYTES}-${Math.min(state.size, (index + 1) * COPY_PART_BYTES) - 1}`;
-			const source = { ...copySource(from), "x-amz-copy-source-if-match": tag, "x-amz-copy-source-range": range };
+			// An empty object has no range.
+			const slice = tags.length > 1 && { "x-amz-copy-source-range": range };
+			const source = { ...copySource(from), "x-amz-copy-source-if-match": tag, ...slice };
 			const part = { ...to, query: { partNumber: index + 1, ...upload.query } };
 			tags[index] = textIn((await send(part, { ...EMPTY_FILE, headers: source }, idleTimer)).text, "ETag") ?? "";
 		});

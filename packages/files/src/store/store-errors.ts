@@ -2,7 +2,7 @@
  * Explains an object store's error responses, and what the user can change. The store's own message is not shown,
  * because it echoes the request.
  */
-import { type FileErrno, fileError, httpFailureOf, type Transient } from "../file-error.js";
+import { type FileErrno, fileError, httpFailureOf, type Transient, transientOf } from "../file-error.js";
 import type { WebResponse } from "../source/web-request.js";
 import { transientStatus } from "../source/web-source.js";
 import type { CredentialsResult } from "./store-settings.js";
@@ -64,6 +64,12 @@ export const isAuthError = ({ status, code }: StoreError): boolean =>
 export function falseIfDenied(error: unknown): false {
 	if (httpFailureOf(error).refusal === "AccessDenied") return false;
 	throw error;
+}
+
+/** Whether the store lacks an operation, or does not allow it for these credentials. */
+export function isUnavailable(error: unknown): boolean {
+	const { status = 0 } = httpFailureOf(error);
+	return status === 501 || ([400, 403, 405].includes(status) && transientOf(error) === undefined);
 }
 
 export function toFileError(refusal: StoreError, request: RequestInfo): Error {

@@ -21,8 +21,18 @@ import {
 	START_BYTES,
 	WRITE_ID_HEADER,
 } from "./object-headers.js";
-import { EMPTY_FILE, findObject, headObject, nameOf, retryStep, type StoredObject, send } from "./object-requests.js";
 import {
+	abortOpenUploads,
+	EMPTY_FILE,
+	findObject,
+	headObject,
+	nameOf,
+	retryStep,
+	type StoredObject,
+	send,
+} from "./object-requests.js";
+import {
+	copyAbortably,
 	copyObject,
 	type DirectoryRename,
 	planRename,
@@ -92,7 +102,12 @@ export class StoreWriting implements FileWriting {
 		if (path !== "") await keepParent(address, idleTimer);
 	}
 
-	async rename(path: string, newPath: string, idleTimer: IdleTimer): Promise<void> {
+	async abortUploads(path: string, idleTimer: IdleTimer): Promise<void> {
+		await abortOpenUploads(this.#at(path), idleTimer);
+	}
+
+	/** @param isAbortable whether `abortUploads`, or a later such rename to the same path, stops the rename of a file */
+	async rename(path: string, newPath: string, idleTimer: IdleTimer, isAbortable = false): Promise<void> {
 		const [from, to] = [this.#at(path), this.#at(newPath)];
 		const { kind } = await this.#source.stat(path, idleTimer);
 		if (from.key === to.key) return;
@@ -106,7 +121,7 @@ export class StoreWriting implements FileWriting {
 		}
 		const object = await headObject(from, idleTimer);
 		const headers = await this.#headersAfterRename({ path, newPath, object }, idleTimer);
-		await copyObject({ from, to, size: object.state.size, headers }, idleTimer);
+		await (isAbortable ? copyAbortably : copyObject)({ from, to, size: object.state.size, headers }, idleTimer);
 		await retryStep(from, idleTimer, () => removeUnchanged(from, object.tag, idleTimer));
 		if (path !== "") await keepParent(from, idleTimer);
 		this.#recordRename(path, object.headers);

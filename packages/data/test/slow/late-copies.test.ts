@@ -1,0 +1,176 @@
+// Lets a copy of a killed job reach a real store after a later job has reported success (W8).
+import { once } from "node:events";
+import { createServer, request as forward, type IncomingMessage } from "node:http";
+import type { AddressInfo } from "node:net";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { findWriteId, listDirectory, renameFile, writeFile } from "@skein/files";
+import { type RealStore, startRealStore } from "@skein/testkit";
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { writeRows } from "../../src/formats/write-rows.js";
+import type { Job } from "../../src/job/job.js";
+import { OutputDirectory } from "../../src/job/output-directory.js";
+import { PartWriter } from "../../src/job/part-writer.js";
+import type { Pipeline } from "../../src/job/pipeline.js";
+
+const { signal } = new AbortController();
+const limits = { running: () => 1, signal };
+const job = {
+	signal,
+	limits,
+	summaryLimits: limits,
+	own: (work: unknown) => work,
+	refuseOnlyBadRows() {},
+} as unknown as Job;
+const sink = { format: "lines", options: {} } as const;
+
+let store: RealStore;
+let directoryName = "";
+let lastDirectory = 0;
+/** Returns the status of a response that the store does not see, or undefined to pass the request on. */
+let intercept: (request: IncomingMessage, send: () => Promise<unknown>) => Promise<number | undefined>;
+
+beforeAll(async () => {
+	store = await startRealStore();
+	if (store.missing === undefined) await store.send("PUT", "/bucket");
+});
+afterAll(() => store.stop());
+afterEach(() => vi.unstubAllEnvs());
+
+beforeEach(async (context) => {
+	if (store.missing !== undefined) context.skip(store.missing);
+	directoryName = `a & b ${++lastDirectory}/`;
+	intercept = async () => undefined;
+	const proxy = createServer(async (request, response) => {
+		const { method, headers, url } = request;
+		const body = await buffer(request);
+		async function send(): Promise<IncomingMessage> {
+			const sent = forward(store.env.AWS_ENDPOINT_URL + url, { method, headers, agent: false }).end(body);
+			return (await once(sent, "response"))[0];
+		}
+		const status = await intercept(request, send);
+		if (status !== undefined) return response.writeHead(status).end();
+		const reply = await send();
+		return reply.pipe(response.writeHead(reply.statusCode!, reply.headers));
+	});
+	await once(proxy.listen(0, "127.0.0.1"), "listening");
+	onTestFinished(() => proxy.close().closeAllConnections());
+	const AWS_ENDPOINT_URL = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+	for (const [name, value] of Object.entries({ ...store.env, AWS_ENDPOINT_URL, AWS_EC2_METADATA_DISABLED: "true" }))
+		vi.stubEnv(name, value);
+});
+
+/** Writes one part for each row. Like a killed job, it does not clean up after a failure. */
+async function write(rows: readonly string[]): Promise<void> {
+	const directory = await OutputDirectory.open(job, `s3://bucket/${directoryName}`, sink);
+	await directory.list();
+	const record = { version: 1, code: "", inputs: "", id: directory.id, replaces: true };
+	const writer = new PartWriter(job, directory, { sink, resume: false, record });
+	const process = async (row: string, outputOf: (suffix: string) => { address: string }) => {
+		const file = await writeRows(sink, outputOf("").address, Readable.from([[row]]));
+		return [{ suffix: "", file }];
+	};
+	await writer.write({ setTotal() {}, process } as unknown as Pipeline, rows as never);
+	await writer.commit();
+	await directory.close();
+}
+
+const pathOf = (name: string): string => `/bucket/${directoryName.replace(/[ &]/g, encodeURIComponent)}${name}`;
+
+async function readOutput(): Promise<Record<string, string>> {
+	const output: Record<string, string> = {};
+	for (const { name } of await listDirectory(`s3://bucket/${directoryName}`))
+		output[name] = await (await store.send("GET", pathOf(name))).text();
+	return output;
+}
+
+/**
+ * Responds to the request that would make this part visible with an error, and returns a function that lets it take
+ * effect after all. A store may have read the source of a plain copy long before it stores the result.
+ */
+function delayCopy(name: string, status: number): () => Promise<unknown> {
+	let land: (() => Promise<unknown>) | undefined;
+	intercept = async ({ method, headers, url }, send) => {
+		if (land !== undefined || !url!.includes(name)) return undefined;
+		if (method === "PUT" && url!.endsWith(name)) {
+			const text = await (await store.send("GET", String(headers["x-amz-copy-source"]))).text();
+			land = () => store.send("PUT", pathOf(name), text);
+		} else if (method === "POST" && url!.includes("uploadId")) land = send;
+		else return undefined;
+		// The job does not get to abort its own upload.
+		intercept = async ({ method, url }) => {
+			if (method !== "DELETE" || !url!.includes("uploadId")) return undefined;
+			intercept = async () => undefined;
+			return 204;
+		};
+		return status;
+	};
+	return () => land!();
+}
+
+it.each([
+	["overwrite", "part-000000.txt", ["earlier"]],
+	["add", "part-000001.txt", ["earlier", "surplus"]],
+	["empty", "part-000000.txt", []],
+])("a late copy of a killed job does not %s a part of finished output", async (_, name, rows) => {
+	const land = delayCopy(name, 409);
+	await expect(write(rows)).rejects.toThrow("409");
+	await write(["later"]);
+	await land();
+	expect(await readOutput()).toEqual({ "part-000000.txt": "later\n" });
+});
+
+it("a copy that its job has retried does not overwrite a part of the next job", async () => {
+	const land = delayCopy("part-000000.txt", 503);
+	await write(["earlier"]);
+	await write(["later"]);
+	await land();
+	expect(await readOutput()).toEqual({ "part-000000.txt": "later\n" });
+});
+
+it("a job fails if its copy is aborted, also in a retry and with an earlier part in place", async () => {
+	await write(["earlier"]);
+	const statuses = [503];
+	intercept = async ({ method, url }) => {
+		if (method !== "POST" || !url!.includes("uploadId")) return undefined;
+		await store.send("DELETE", url!);
+		return statuses.shift();
+	};
+	await expect(write(["later"])).rejects.toThrow("aborted");
+	expect(await readOutput()).toMatchObject({ "part-000000.txt": "earlier\n", ".skein-incomplete": "" });
+});
+
+it("a job warns of an open upload that it may not abort, and writes its output", async () => {
+	await store.send("POST", `${pathOf("part-000000.txt")}?uploads=`);
+	intercept = async ({ method, url }) => (method === "DELETE" && url!.includes("uploadId") ? 403 : undefined);
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await write(["row"]);
+	expect(await readOutput()).toEqual({ "part-000000.txt": "row\n" });
+	expect(warn.mock.calls.join()).toMatch(/may still replace .*part-000000\.txt/);
+});
+
+it("a renamed part keeps the id of its write, and gets the type of its name", async () => {
+	await write(["row"]);
+	const { headers } = await store.send("HEAD", pathOf("part-000000.txt"));
+	expect(headers.get("x-amz-meta-skein-write")).toMatch(/^[\w-]{36}$/);
+	expect(headers.get("content-type")).toContain("text/plain");
+});
+
+it("an abortable rename also keeps the id of a file that has headers of its own", async () => {
+	const directory = `s3://bucket/${directoryName}`;
+	await writeFile(`${directory}a`, "row", { contentType: "text/x-own" });
+	const id = await findWriteId(`${directory}a`, {});
+	await renameFile(directory, ["a", "b"], { isAbortable: true });
+	expect([id, await findWriteId(`${directory}b`, {})]).toEqual([expect.any(String), id]);
+});
+
+it.each([
+	["lists no uploads", "GET", "uploads=", 501],
+	["does not allow listing uploads", "GET", "uploads=", 403],
+	["has no multipart uploads", "POST", "uploads=", 501],
+	["does not copy into an upload", "PUT", "partNumber=", 400],
+])("the parts are renamed in a store that %s", async (_, refused, query, status) => {
+	intercept = async ({ method, url }) => (method === refused && url!.includes(query) ? status : undefined);
+	await write(["row"]);
+	expect(await readOutput()).toEqual({ "part-000000.txt": "row\n" });
+});
