@@ -33,7 +33,7 @@ export const unwritable = (problem: string, row: unknown): SkeinError =>
 
 /** @throws SKEIN_DATA_ROW if UTF-8 would replace a character. For Latin-1, V8 does not even look at the text. */
 export function wellFormed(text: string): string {
-	if ((text as string & { isWellFormed(): boolean }).isWellFormed()) return text;
+	if (text.isWellFormed()) return text;
 	const at = text.search(/\p{Cs}/u);
 	const start = Math.max(text.lastIndexOf("\n", at) + 1, at - 100);
 	throw new SkeinError(

@@ -176,7 +176,7 @@ const READERS: Record<Source["format"], readonly [caller: string, Rules]> = {
 	parquet: ["readParquet", { columns: NAMES, decimals: oneOf("string", "number"), bigIntegers: BIG_INTEGERS }],
 };
 
-const WRITERS: Record<Sink["format"], readonly [caller: string, Rules]> = {
+export const WRITERS: Record<Sink["format"], readonly [caller: string, Rules]> = {
 	lines: ["writeLines", {}],
 	jsonl: ["writeJsonl", {}],
 	csv: [

@@ -3,7 +3,7 @@ import { SharedValue } from "@skein/runtime/seam";
 import { checkOptions, invalid, otherOptions, show } from "../check-arguments.js";
 import { toAddress } from "../formats/addresses.js";
 import type { Sink } from "../formats/format.js";
-import { createSink } from "../formats/options.js";
+import { createSink, WRITERS } from "../formats/options.js";
 import { writeRows } from "../formats/write-rows.js";
 import type { Plan, UserFunction } from "../plan.js";
 import { BlockWriter, InitialValue, readBlocks } from "../task/blocks.js";
@@ -26,7 +26,6 @@ export interface DatasetWriteOptions extends DatasetRunOptions {
 }
 
 const RUN_OPTIONS = ["progress", "signal", "place", "checkCode"] as const;
-const WRITERS = { lines: "writeLines", jsonl: "writeJsonl", csv: "writeCsv", parquet: "writeParquet" } as const;
 /** `reduce` merges the results of this many partitions in one task. */
 const MAX_UNMERGED_RESULTS = 32;
 
@@ -102,7 +101,7 @@ export async function write(
 	[format, to]: [Sink["format"], string],
 	options: DatasetWriteOptions,
 ): Promise<void> {
-	const method = WRITERS[format];
+	const [method] = WRITERS[format];
 	const sink = createSink(format, otherOptions(method, options, [...RUN_OPTIONS, "resume"]));
 	const { resume = false } = options;
 	if (typeof to !== "string" || to === "") throw invalid(method, `expected a path or an address, not ${show(to)}`);
