@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { chmod, mkdir, realpath, stat } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import {
+	abortUploads,
 	findWriteId,
 	forEachConcurrently,
 	type ListedFile,
@@ -25,7 +26,7 @@ export const HIDDEN_PREFIX = ".skein-new-";
 const CLAIM_PREFIX = ".skein-writer-";
 /** Eight digits are more likely a date in the name of a user's file. */
 const PART = /^part-\d{6,7}(?:-\d+-\d{6,})*\.(?:txt|jsonl|csv|parquet)$/;
-const BOOKKEEPING = /^\.skein-(?:dataset|empty|split|new)[^/]+$/;
+const BOOKKEEPING = /^\.skein-(?:dataset|empty|split|size|new)[^/]+$/;
 const CONCURRENCY = 16;
 /** Once the job has stopped, a request to a store that takes this long ends the clean-up. */
 const CLEANUP_TIMEOUT_MS = 5_000;
@@ -144,7 +145,7 @@ export class OutputDirectory {
 
 	/** Leaves out the claims, and the hidden parts of other jobs that have one. */
 	async list(): Promise<Set<string>> {
-		const names = (await this.#find("")).map(({ address }) => address.slice(this.address.length));
+		const names = [...(await this.files()).keys()];
 		const claims = names.filter((name) => name.startsWith(CLAIM_PREFIX) && name !== this.#claim);
 		if (this.#earlierClaims === undefined && names.includes(INCOMPLETE_MARKER)) this.#refuseOtherFormat(names);
 		this.wasIncomplete ??= names.includes(INCOMPLETE_MARKER);
@@ -153,10 +154,9 @@ export class OutputDirectory {
 		return new Set(names.filter((name) => this.owns(this.address + name) && !isTaken(name)));
 	}
 
-	/** The size and the modification time of each file, by its name. */
-	async stamps(): Promise<Map<string, string>> {
-		const files = await this.#find("");
-		return new Map(files.map((file) => [file.address.slice(this.address.length), `${file.size} ${file.modified}`]));
+	/** All files, by their names. */
+	async files(): Promise<Map<string, ListedFile>> {
+		return new Map((await this.#find("")).map((file) => [file.address.slice(this.address.length), file]));
 	}
 
 	write(name: string, text = ""): Promise<void> {
@@ -182,15 +182,24 @@ export class OutputDirectory {
 	async rename(moves: readonly (readonly [from: string, to: string])[]): Promise<void> {
 		try {
 			await forEachConcurrently(moves, CONCURRENCY, async ([from, to]) => {
-				const id = PART.test(to) && isInBucket(this.address) ? await this.#findWriteId(from) : undefined;
+				const isAbortable = PART.test(to) && isInBucket(this.address);
+				const id = isAbortable ? await this.#findWriteId(from) : undefined;
 				if (id !== undefined) this.#copies.set(to, id);
-				await this.#request((options) => renameFile(this.address, [from, to], options));
+				await this.#request((options) => renameFile(this.address, [from, to], { ...options, isAbortable }));
 			});
 		} catch (error) {
 			if (isSkeinError(error, "SKEIN_FILES_MISSING")) await this.requireClaim();
 			throw error;
 		}
 		if (moves.some(([, to]) => PART.test(to))) await this.requireClaim();
+	}
+
+	/** W8. Call it after their sources are removed, so that no new copy can follow. */
+	async abortCopies(parts: Iterable<string>): Promise<void> {
+		if (!isInBucket(this.address)) return;
+		await forEachConcurrently([...new Set(parts)], CONCURRENCY, (name) =>
+			this.#request((options) => abortUploads(this.address + name, options)),
+		);
 	}
 
 	/** A node on another machine writes a path to its own disk, where the user would not look for it. */
