@@ -36,7 +36,7 @@ export interface StartHints {
 	/** True if its arguments are small and always sendable, so that it may share a call with other actors. */
 	readonly isBatched?: boolean;
 	/** Where it starts, because that node has redirected it. This applies to any instance and node. */
-	readonly at?: Pick<ActorAddress, "node" | "key">;
+	readonly at?: Pick<ActorAddress, "node" | "key"> & { readonly redirects: number };
 }
 
 /** `halting`: its supervisor ends the instance, and may start another one · `stopping`: it ends permanently. */

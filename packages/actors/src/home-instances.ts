@@ -1,5 +1,5 @@
 /** Creates the instances of one home's actors in the threads of nodes, and is notified of their exits. It does not decide what follows. */
-import { type Clock, isSkeinError } from "@skein/kernel";
+import { type Clock, isSkeinError, SkeinError } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import { currentThreads } from "@skein/runtime/seam";
@@ -29,6 +29,11 @@ export interface HomeInstancesOptions {
 
 /** How many nodes or threads may disappear before an actor is created there. */
 const MAX_ATTEMPTS = 3;
+/**
+ * How many redirects an actor follows. Short-lived actors can change the right key faster than it follows, so it then insists on its key.
+ * It may still join a session that accepts a redirect, which uses up an attempt.
+ */
+const MAX_REDIRECTS = 3;
 const NO_ARGUMENTS = [] as const;
 
 export class HomeInstances {
@@ -78,7 +83,7 @@ export class HomeInstances {
 		if (isNear && node === home) this.#ranHere.add(entry);
 		if (actor.isOver) return;
 		const local = node === home ? hints : undefined;
-		const session = node === undefined ? actor.session! : this.#sessionAt(node, entry, local?.threads, hints?.at?.key);
+		const session = node === undefined ? actor.session! : this.#sessionAt(node, entry, local?.threads, hints?.at);
 		actor.session = session;
 		actor.beginInstance(this.#epoch);
 		session.actors.add(actor);
@@ -101,7 +106,11 @@ export class HomeInstances {
 			if (error instanceof Redirect) {
 				// The next attempt is no restart.
 				actor.generation -= 1;
-				return this.start(actor, { ...hints, at: { node: session.node, key: error.key } }, attempts);
+				const redirects = (hints?.at?.redirects ?? 0) + 1;
+				const isFollowed = redirects <= MAX_REDIRECTS;
+				if (!isFollowed && attempts === 1) throw redirectedTooOften(entry, session.node, redirects);
+				const at = { node: session.node, key: isFollowed ? error.key : session.key, redirects };
+				return this.start(actor, { ...hints, at }, isFollowed ? attempts : attempts - 1);
 			}
 			// The thread has disappeared since it was chosen.
 			if ((!isOpen || isNotCreated(error, actor)) && attempts > 1) return this.start(actor, undefined, attempts - 1);
@@ -177,10 +186,10 @@ export class HomeInstances {
 	}
 
 	/** Returns the session for the next actor on the node. */
-	#sessionAt(node: string, entry: RegisteredFunction, among: StartHints["threads"], givenKey?: number): Session {
+	#sessionAt(node: string, entry: RegisteredFunction, among: StartHints["threads"], at: StartHints["at"]): Session {
 		const { runtime, home } = this.#options;
 		const threads = runtime.nodes().find(({ name }) => name === node)?.threads ?? 1;
-		const key = givenKey ?? this.#threads.next(node, Math.max(1, threads), among);
+		const key = at?.key ?? this.#threads.next(node, Math.max(1, threads), among);
 		if (this.#last?.node !== node || this.#last.key !== key) this.#last = this.#sessions.get(`${node}/${key}`);
 		if (this.#last !== undefined) return this.#last;
 		this.#sessionCount += 1;
@@ -189,6 +198,7 @@ export class HomeInstances {
 			home,
 			node,
 			key,
+			acceptsRedirect: (at?.redirects ?? 0) <= MAX_REDIRECTS,
 			entry,
 			by: runtime.place(),
 			onExit: (exit) => this.#onExit(session, exit),
@@ -258,6 +268,12 @@ export class HomeInstances {
 }
 
 const entryOf = ({ request: { entry, module } }: HomeActor): RegisteredFunction => learnClass(entry, module);
+
+const redirectedTooOften = ({ id }: RegisteredFunction, node: string, count: number): SkeinError =>
+	new SkeinError(
+		"SKEIN_TASK_LOST",
+		`an actor of ${id} could not start: node ${node} redirected it ${count} times, because it lacks a worker thread; try again, and check that node's limits of processes and memory`,
+	);
 
 /** This is true if the constructor has not run: its node could not be reached, or no longer had the actor. */
 const isNotCreated = (error: unknown, { request }: HomeActor): boolean =>

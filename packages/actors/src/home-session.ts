@@ -20,6 +20,8 @@ export interface HomeSessionOptions {
 	readonly node: string;
 	/** The number that decides in which thread the actors live. */
 	readonly key: number;
+	/** False if the node must open the session even if its key shares a thread. */
+	readonly acceptsRedirect: boolean;
 	/** The entry of the first actor's class. */
 	readonly entry: RegisteredFunction;
 	readonly by: Placer;
@@ -52,13 +54,13 @@ export class HomeSession<A> {
 	#isClosed = false;
 
 	constructor(options: HomeSessionOptions) {
-		const { id, home, node, key, entry, by } = options;
+		const { id, home, node, key, entry, by, acceptsRedirect } = options;
 		this.id = id;
 		this.node = node;
 		this.key = key;
 		this.#options = options;
 		this.#calls = callAt({ node, key }, {}, by);
-		const request = { stay: id, home, key, entry: entry.id, module: entry.module, acceptsRedirect: true };
+		const request = { stay: id, home, key, entry: entry.id, module: entry.module, acceptsRedirect };
 		this.#exits = callAt({ node }, { background: true }, by).spawnStream(hostActors, request);
 		this.opened = this.#exits.next().then(({ done, value }) => {
 			if (done === true && typeof value === "number") throw new Redirect(value);

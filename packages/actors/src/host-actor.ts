@@ -40,7 +40,7 @@ export interface SessionRequest {
 	/** The id of an actor class. Importing its module loads the actor runtime into the thread. */
 	readonly entry: string;
 	readonly module: string | undefined;
-	/** True if the home can use another key instead. Releases before 0.4.0 do not send it. */
+	/** True if the home will use another key instead. Releases before 0.4.0 do not send it. */
 	readonly acceptsRedirect?: boolean;
 }
 
