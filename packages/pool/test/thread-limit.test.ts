@@ -47,6 +47,28 @@ it("the pool works with the threads that it has, warns, and starts the missing o
 	await expect.poll(() => countThreads(pool), PATIENT).toBe(2);
 });
 
+it.each([
+	["has no calls", false],
+	["has finished its last call", true],
+])("a key that shares a thread moves to a late one when it %s", async (_, isBusy) => {
+	using _warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	using limit = limitThreads(1);
+	await using pool = startPool(2);
+	const threadOf = async (key: number) => (await pool.callWith(key, "brokenIn", -1).reply).value;
+	const [stays, last] = [createGate(), createGate()];
+	pool.keyed("heldUntil", stays.id);
+	const shared = await threadOf(0);
+	expect(await threadOf(1)).toBe(shared);
+	const held = isBusy ? pool.callWith(1, "heldUntil", last.id) : undefined;
+	limit.allowed = 1;
+	await expect.poll(() => countThreads(pool), PATIENT).toBe(2);
+	if (isBusy) expect(await threadOf(1)).toBe(shared);
+	last.open();
+	await held?.reply;
+	expect(await threadOf(1)).not.toBe(shared);
+	expect(await threadOf(0)).toBe(shared);
+});
+
 it("a thread that is due for recycling continues while no other can start", async () => {
 	using limit = limitThreads(1);
 	await using pool = startPool(1, { recycle: { tasks: 1 } });

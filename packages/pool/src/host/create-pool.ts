@@ -69,7 +69,7 @@ export interface PoolOptions extends SupervisorOptions {
 export interface WorkerPool extends Pool {
 	/** A view of the pool for the calls with this key. They run in one thread, in order (`KeyedCalls`). */
 	of(key: number): Pool;
-	/** @internal The thread that runs the calls of each key below the number of threads. Keys without calls first leave a thread that they share. */
+	/** @internal The thread that runs the calls of each key below the number of threads. */
 	threadsByKey(): readonly (ThreadState | undefined)[];
 	/** All pending calls, including those with a key. */
 	open(): readonly PoolCall[];
@@ -212,7 +212,7 @@ class ThreadPool implements WorkerPool {
 	}
 
 	threadsByKey(): readonly (ThreadState | undefined)[] {
-		return this.#queued.keyed.channels(() => this.open());
+		return this.#queued.keyed.channels();
 	}
 
 	#poolOf(key: number): Pool {

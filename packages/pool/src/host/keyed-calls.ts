@@ -7,7 +7,8 @@
  *     says whether a call had started. Later calls run in another thread, whose `CallerTable` says who may not know that yet.
  * Y3  calls with a key and calls without one do not count against each other's limits. They may wait for each other, and would deadlock
  *     otherwise.
- * Y4  while a thread is missing, shards share the others. One that has no calls holds no state, so it can move once a thread is free.
+ * Y4  while a thread is missing, shards share the others. One that has no calls holds no state, so it moves when a thread joins, or else
+ *     when its last call has ended.
  */
 import type { Clock, Frame, PoolCall } from "@skein/kernel";
 import { CallerTable } from "../ring/caller-table.js";
@@ -32,6 +33,10 @@ export class KeyedCalls {
 	readonly #clock: Clock;
 	readonly #channels: () => readonly WorkerChannel[];
 	readonly #send: SendQueued;
+	/** Returns all pending calls. */
+	#calls: () => readonly PoolCall[] = () => [];
+	/** One call of each shard that would move to a free thread if it had none (Y4). */
+	#obstacles: PoolCall[] = [];
 	#isLosing = false;
 
 	/** @param channels those that take new calls */
@@ -64,6 +69,7 @@ export class KeyedCalls {
 
 	/** Sends the calls for which there is capacity now. */
 	pump(): void {
+		if (this.#obstacles.some(isDone)) this.#separate();
 		for (const shard of this.#shards) {
 			for (let call = shard?.queue.peek(); call !== undefined; call = shard.queue.peek()) {
 				shard.channel ??= this.#bind(shard, call.key!);
@@ -76,11 +82,16 @@ export class KeyedCalls {
 	}
 
 	/**
-	 * The thread that each shard has, or would get now, after those that can move have done so (Y4).
+	 * Called when a thread has joined the pool (Y4).
 	 * @param calls returns all pending calls
 	 */
-	channels(calls: () => readonly PoolCall[]): (WorkerChannel | undefined)[] {
-		this.#separate(calls);
+	onJoined(calls: () => readonly PoolCall[]): void {
+		this.#calls = calls;
+		this.#separate();
+	}
+
+	/** The thread that each shard has, or would get now. */
+	channels(): (WorkerChannel | undefined)[] {
 		return Array.from({ length: this.#count }, (_, key) => this.#shards[key]?.channel ?? this.#chooseChannel(key));
 	}
 
@@ -124,12 +135,15 @@ export class KeyedCalls {
 	}
 
 	/** Takes the shards without calls off the threads that they share (Y4). */
-	#separate(calls: () => readonly PoolCall[]): void {
+	#separate(): void {
+		this.#obstacles = [];
 		if (this.#channels().every((channel) => this.has(channel))) return;
 		for (const shard of this.#shards) {
 			if (shard?.channel === undefined) continue;
-			const isShared = this.#shards.some((other) => other !== shard && other?.channel === shard.channel);
-			if (isShared && !calls().some(({ key }) => key !== undefined && this.#shardOf(key) === shard)) unbind(shard);
+			if (!this.#shards.some((other) => other !== shard && other?.channel === shard.channel)) continue;
+			const call = this.#calls().find(({ key }) => key !== undefined && this.#shardOf(key) === shard);
+			if (call === undefined) unbind(shard);
+			else this.#obstacles.push(call);
 		}
 	}
 
@@ -164,6 +178,8 @@ function unbind(shard: Shard, unserved: readonly number[] = []): void {
 	shard.channel = undefined;
 	if (callers.size > 0) shard.predecessor = { origin: channel.origin, callers: [...callers] };
 }
+
+const isDone = ({ phase }: PoolCall): boolean => phase === "done";
 
 const callersOf = ({ ends }: WorkerChannel): CallerTable => new CallerTable(ends.callers!);
 
