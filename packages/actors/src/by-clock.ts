@@ -16,9 +16,4 @@ export class ByClock<T> {
 		else this.#others.set(clock, value);
 		return value;
 	}
-
-	delete(clock: Clock): void {
-		if (clock === callClock) this.#real = undefined;
-		else this.#others.delete(clock);
-	}
 }

@@ -240,7 +240,7 @@ export class HostedSessions extends Map<string, HostedSession> {
 		for (const [name, session] of this) session.ask(["doubt", name, duration, actor]).then(undefined, () => undefined);
 	}
 
-	/** Called when the time is over. Counts the tells that still wait in mailboxes, or for their receivers. */
+	/** Called when the time is over. Counts the tells that still wait in mailboxes, or were dropped without a report. The runtime counts those in flight. */
 	async abandon(clock: Clock): Promise<Unsaved> {
 		const askSender = (session: HostedSession) => askWithTimeout(session, ["undelivered"], clock);
 		const undelivered = Promise.all(Array.from(this.#sending.values(), askSender));

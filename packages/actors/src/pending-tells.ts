@@ -27,8 +27,7 @@ class PendingTells {
 
 	onDropped(task: RunningTask, line: string | undefined): void {
 		this.count -= 1;
-		// Otherwise `abandonTells` has counted it.
-		if (pending.get(task.clock) === this) reportDroppedTell(task, line);
+		reportDroppedTell(task, line);
 	}
 }
 
@@ -90,7 +89,7 @@ function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: string, i
 
 /**
  * Resolves with true when the tells that were sent from this thread have arrived, or were counted. By default its deadline is the end of the node's
- * grace period, at which the node counts the rest with `abandonTells`, and ends this task.
+ * grace period, at which the node counts the rest, and ends this task.
  */
 export async function flushTells(task: RunningTask, deadline = Number.POSITIVE_INFINITY): Promise<boolean> {
 	const here = pendingOn(task.clock);
@@ -100,14 +99,14 @@ export async function flushTells(task: RunningTask, deadline = Number.POSITIVE_I
 }
 
 /**
- * Resolves with the number of the tells that have not arrived, and that the node has not counted. Each is reported once, because simulated
- * threads share the count. The node limits the time for this.
+ * Resolves with the number of dropped tells that the node has not counted. Each is reported once, because simulated threads share the
+ * count. The node limits the time for this.
  */
-export async function abandonTells({ clock }: RunningTask): Promise<number> {
+export async function takeUnreportedTells({ clock }: RunningTask): Promise<number> {
 	const here = pendingOn(clock);
-	const { count } = here;
-	pending.delete(clock);
 	// The response is the node's last count, so it must not overtake a report.
 	await Promise.all(here.reports);
-	return count + here.unreported;
+	const { unreported } = here;
+	here.unreported = 0;
+	return unreported;
 }

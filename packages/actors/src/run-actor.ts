@@ -26,7 +26,7 @@ import { holdMessages, pinThread, waitForTells } from "./identity/sent-tells.js"
 import { awaitMessages, hasNewActor, saveIdle } from "./last-messages.js";
 import { BatchedStarts } from "./make-batches.js";
 import { callLimits } from "./message-limits.js";
-import { abandonTells, flushTells } from "./pending-tells.js";
+import { flushTells, takeUnreportedTells } from "./pending-tells.js";
 import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
 import { afterRefusals, confirmEnd, fenceSender, inheritFences, isFenced, liftFence } from "./sender-fences.js";
 import { construct, runStartHooks, whenStarted } from "./start-hooks.js";
@@ -102,7 +102,7 @@ function handleRequest(
 		case "flush":
 			return flushTells(task);
 		case "undelivered":
-			return abandonTells(task).then((tells) => ({ states: 0, tells }));
+			return takeUnreportedTells(task).then((tells) => ({ states: 0, tells }));
 		case "arrived":
 			return waitForTells(task, head[1]);
 		case "pin":

@@ -11,6 +11,7 @@ export { PeerCalls } from "./ring/peer-calls.js";
 export { type Acknowledgement, PeerReader, PeerWriter } from "./ring/peer-ring.js";
 export { ReplyRingReader, ReplyRingWriter } from "./ring/reply-ring.js";
 export { isRingClosed, openRing, type RingMemory } from "./ring/ring-memory.js";
+export { TellCounter } from "./ring/tell-counter.js";
 export { REPORT_WINDOW } from "./stream/lossy-sender.js";
 export { StreamInbox } from "./stream/stream-inbox.js";
 export { StreamSender, sharedInResults } from "./stream/stream-sender.js";

@@ -118,6 +118,23 @@ it.each([
 	expect({ greetings, deadLetters: node.deadLetters }).toEqual(expected);
 });
 
+class Sleeper {
+	async sleep(): Promise<void> {
+		await sleep(60_000);
+	}
+}
+actor(Sleeper, { id: "last/Sleeper", module: import.meta.url, timeout: "2m" });
+
+it.each([0, 10_000])("a task's pending tell counts once while an actor is busy (grace period %i)", async (grace) => {
+	using _warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await using cluster = createTestCluster({ nodes: 1 });
+	void cluster.program.run(() => actorOf(Sleeper, "ann").sleep().outcome());
+	await Promise.all([cluster.program.spawnFn(tellLater, true), cluster.advance("1s")]);
+	const node = cluster.runtimeOf("node-1")!;
+	await Promise.all([node.shutdown({ grace }), cluster.advance("2m")]);
+	expect(node.deadLetters).toBe(1);
+});
+
 class Tally {
 	readonly count = actorState(0);
 	add(): number {

@@ -46,10 +46,12 @@ import { CallStealer } from "./call-stealer.js";
 import { ChannelBalancer } from "./channel-balancer.js";
 import { ChannelFailures } from "./channel-failures.js";
 import { ChannelSupervisor, type SupervisorOptions } from "./channel-supervisor.js";
+import { poolOfKey } from "./keyed-calls.js";
 import { OpenCalls } from "./open-calls.js";
 import { type OverdueOwner, OverdueTasks } from "./overdue-tasks.js";
 import { MAX_BACKLOG_US } from "./pick-channel.js";
 import { QueuedCalls } from "./queued-calls.js";
+import { countUnconfirmedTells } from "./thread-tells.js";
 import { WorkerChannel } from "./worker-channel.js";
 
 export interface PoolOptions extends SupervisorOptions {
@@ -71,6 +73,8 @@ export interface WorkerPool extends Pool {
 	of(key: number): Pool;
 	/** @internal The thread that runs the calls of each key below the number of threads. */
 	threadsByKey(): readonly (ThreadState | undefined)[];
+	/** @internal The number of tells of its threads that have neither arrived nor failed. Blocked threads count, too. */
+	countUnconfirmedTells(): number;
 	/** All pending calls, including those with a key. */
 	open(): readonly PoolCall[];
 	/** Closes the channels and sends no replies, as if the process was killed. Only simulated nodes need this. */
@@ -202,8 +206,8 @@ class ThreadPool implements WorkerPool {
 
 	of(key: number): Pool {
 		// Many calls have the same few keys.
-		if (key >= MAX_CACHED_KEYS) return this.#poolOf(key);
-		this.#keyed[key] ??= this.#poolOf(key);
+		if (key >= MAX_CACHED_KEYS) return poolOfKey(this, key);
+		this.#keyed[key] ??= poolOfKey(this, key);
 		return this.#keyed[key];
 	}
 
@@ -215,20 +219,8 @@ class ThreadPool implements WorkerPool {
 		return this.#queued.keyed.channels();
 	}
 
-	#poolOf(key: number): Pool {
-		return {
-			submit: (call, frame) => {
-				call.key = key;
-				this.submit(call, frame);
-			},
-			takeBack: (call) => this.takeBack(call),
-			abort: (call, grace) => this.abort(call, grace),
-			hurry: (call) => this.hurry(call),
-			kill: (call) => this.kill(call),
-			calls: () => this.#calls.table.values().filter((call) => call.key === key && call.isReleased !== true),
-			stats: () => this.stats(),
-			close: async () => undefined,
-		};
+	countUnconfirmedTells(): number {
+		return countUnconfirmedTells(this.#channels.all());
 	}
 
 	stats(): PoolStats {

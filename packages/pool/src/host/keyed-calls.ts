@@ -10,7 +10,7 @@
  * Y4  while a thread is missing, shards share the others. One that has no calls holds no state, so it moves when a thread joins, or else
  *     when its last call has ended.
  */
-import type { Clock, Frame, PoolCall } from "@skein/kernel";
+import type { Clock, Frame, Pool, PoolCall } from "@skein/kernel";
 import { CallerTable } from "../ring/caller-table.js";
 import { CallQueue, enterQueue } from "./call-queue.js";
 import { MAX_BACKLOG_US } from "./pick-channel.js";
@@ -169,6 +169,23 @@ export class KeyedCalls {
 		// The order of the threads changes when one is replaced.
 		return usual !== undefined && this.has(usual) ? (channels.findLast((one) => !this.has(one)) ?? usual) : usual;
 	}
+}
+
+/** A view of a pool that gives this key to its calls. */
+export function poolOfKey(pool: Pool & { open(): readonly PoolCall[] }, key: number): Pool {
+	return {
+		submit: (call, frame) => {
+			call.key = key;
+			pool.submit(call, frame);
+		},
+		takeBack: (call) => pool.takeBack(call),
+		abort: (call, grace) => pool.abort(call, grace),
+		hurry: (call) => pool.hurry(call),
+		kill: (call) => pool.kill(call),
+		calls: () => pool.open().filter((call) => call.key === key && call.isReleased !== true),
+		stats: () => pool.stats(),
+		close: async () => undefined,
+	};
 }
 
 function unbind(shard: Shard, unserved: readonly number[] = []): void {

@@ -18,6 +18,8 @@
  * LOADS reader      0, or 1 + the index of the function whose module it imports: a thread that ends during an import cannot report it
  * REQUIRE both      whether the reading thread is inside `require()`, and whether it is about to be terminated (`require-guard.ts`)
  * TURNS reader      how often it has begun to read
+ * SENTTELLS reader  how many tells the reading thread has made, less those that have ended without a confirmation from outside it
+ * CONFIRMEDTELLS the node and other threads: how many of them they have confirmed (`tell-counter.ts`)
  * WATCHAFTER reader 0, or after how many milliseconds of being blocked one of its direct tasks may be overdue
  * OVERDUEAT reader  0, or when the direct task that has not reached its first await is overdue, in seconds of the process
  * CLOSED both       1: the ring takes no more frames. The node sets it when the reading thread has ended; see also `peer-ring.ts`
@@ -37,6 +39,8 @@ export const WORD = {
 	own: 6,
 	require: 7,
 	turns: 8,
+	sentTells: 9,
+	confirmedTells: 10,
 	watchAfter: 12,
 	closed: 13,
 	overdueAt: 14,

@@ -6,6 +6,7 @@ import {
 	type Frame,
 	FrameKind,
 	formatTaskId,
+	frameKind,
 	isSkeinError,
 	LostCause,
 	type ResourceAmounts,
@@ -13,10 +14,11 @@ import {
 	setFrameCall,
 	type UpcallOrigin,
 } from "@skein/kernel";
-import { failureFrame } from "@skein/pool";
+import { confirmTell, failureFrame } from "@skein/pool";
 import type { RegisteredFunction } from "@skein/registry";
 import type { CallPlan } from "./call-plan.js";
 import type { GangMember } from "./gang.js";
+import { isTell } from "./is-tell.js";
 import type { PlanOverrides } from "./merge-options.js";
 import { type CallFailure, OutgoingCall } from "./outgoing-call.js";
 import type { Copies } from "./prefer-copies.js";
@@ -81,6 +83,7 @@ export class RelayCall extends OutgoingCall {
 			return;
 		}
 		this.#end();
+		if (isTell(this) && frameKind(reply.view, reply.start) === FrameKind.ok) confirmTell(this.origin);
 		setFrameCall(reply.view, reply.start, this.originCall);
 		this.origin.send(reply);
 	}

@@ -21,6 +21,8 @@ export class CallHosts {
 	readonly #runtime: unknown;
 	readonly #threads: Threads;
 	readonly #owner: PoolOwner;
+	/** Those of the services that have a thread of their own. */
+	readonly #servicePools: WorkerPool[] = [];
 
 	/** @param runtime is given to services when they start; @param owner is the owner of every thread */
 	constructor(config: Config, runtime: unknown, threads: Threads, owner: PoolOwner) {
@@ -47,6 +49,11 @@ export class CallHosts {
 		throw new SkeinError("SKEIN_UNSCHEDULABLE", message);
 	}
 
+	/** @internal */
+	countUnconfirmedTells(): number {
+		return [this.#threads.pool, ...this.#servicePools].reduce((sum, pool) => sum + pool.countUnconfirmedTells(), 0);
+	}
+
 	async close(): Promise<void> {
 		await this.services.close();
 	}
@@ -67,6 +74,8 @@ export class CallHosts {
 			return pool;
 		}
 		const source = (index: number) => ({ id: this.#owner.function(index).id, module: service.module });
-		return createPool({ ...this.#threads, threads: 1 }, { ...this.#owner, function: source });
+		const pool = createPool({ ...this.#threads, threads: 1 }, { ...this.#owner, function: source });
+		this.#servicePools.push(pool);
+		return pool;
 	}
 }

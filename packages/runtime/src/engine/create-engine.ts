@@ -63,8 +63,8 @@ export interface Engine {
 	 * @param grace the milliseconds that are left of the grace period
 	 */
 	drain(grace?: number): Promise<void>;
-	/** @internal The number of tells of tasks for which `drain` still waits. It is 0 while services drain, because those of actors count the tells of their threads. */
-	countAwaitedTells(): number;
+	/** @internal The number of tells of tasks and actors that have neither arrived nor failed. */
+	countUnconfirmedTells(): number;
 	/** Resolves when services have released their idle resources. */
 	cleanUp(): Promise<void>;
 	/** Describes the data that services lose if the node stops now. */
@@ -131,7 +131,6 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		membership.refit(added.id);
 		introduction.registered(added);
 	});
-	let areServicesDrained = false;
 	const engine: Engine = {
 		node: here.node,
 		dispatcher,
@@ -176,14 +175,12 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 			await here.hosts?.services.cleanUp();
 		},
 		losses: async () => (await here.hosts?.services.losses()) ?? [],
-		countAwaitedTells: () => (areServicesDrained ? caller.upcalls.direct.tells : 0),
+		countUnconfirmedTells: () => here.hosts?.countUnconfirmedTells() ?? 0,
 		async drain(grace = 0) {
 			const drained = here.node.drain();
 			const tasks = here.pool.calls() as readonly AdmittedCall[];
 			here.hosts?.services.beforeDrain({ grace, hasTasks: () => tasks.some(({ answered }) => !answered) });
-			await here.hosts?.services.drain();
-			areServicesDrained = true;
-			await drained;
+			await Promise.all([drained, here.hosts?.services.drain()]);
 			// Direct tasks may make further calls, and so may tells that look for their actors.
 			const { direct } = caller.upcalls;
 			for (let idle = direct.idle(); idle !== undefined; idle = direct.idle()) await idle.then(() => here.node.drain());

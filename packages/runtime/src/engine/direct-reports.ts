@@ -7,8 +7,8 @@ export class DirectReports {
 	completed = 0;
 	/** The threads that have direct calls, with the number of those in flight. */
 	readonly #busy = new Map<UpcallOrigin, number>();
-	/** The threads that have tells in flight, with their number. */
-	readonly #withTells = new Map<UpcallOrigin, number>();
+	/** The threads that have tells in flight. */
+	readonly #withTells = new Set<UpcallOrigin>();
 	#alive: KeepAlive | undefined;
 	#onIdle: (() => void)[] = [];
 
@@ -16,25 +16,21 @@ export class DirectReports {
 		return [...this.#busy.values()].reduce((sum, open) => sum + open, 0);
 	}
 
-	get tells(): number {
-		return this.#withTells.values().reduce((sum, tells) => sum + tells, 0);
-	}
-
 	isBusy(origin: UpcallOrigin): boolean {
 		return this.#busy.has(origin);
 	}
 
-	onReport(origin: UpcallOrigin, { isBusy, tells, open, ended }: DirectReport): void {
+	onReport(origin: UpcallOrigin, { isBusy, hasTells, open, ended }: DirectReport): void {
 		for (const { calls } of ended) this.completed += calls;
 		if (isBusy) this.#busy.set(origin, open);
 		else this.#busy.delete(origin);
-		if (tells > 0) this.#withTells.set(origin, tells);
+		if (hasTells) this.#withTells.add(origin);
 		else this.#withTells.delete(origin);
 		this.#onChange();
 	}
 
 	forget(origin: UpcallOrigin): void {
-		this.onReport(origin, { isBusy: false, tells: 0, open: 0, ended: [] });
+		this.onReport(origin, { isBusy: false, hasTells: false, open: 0, ended: [] });
 	}
 
 	/** Resolves when no thread has a direct call or a tell in flight. Undefined if that is so now. */

@@ -8,7 +8,7 @@
  * G4  the log of the node names the calls that were cut off, also when there is no grace period.
  * G5  if data is lost with the node, such as states of actors, the node warns of it.
  * G6  a draining node starts no actor, so the tells that the program has sent get some time to arrive before. The rest are counted.
- * G7  a tell may still be in flight when its task has ended. The node waits for it, and counts it when the time is over.
+ * G7  a tell may still be in flight when its task has ended. The node waits for it, and counts it when the time is over, also if its thread is blocked.
  */
 import { failureFrame } from "@skein/codec";
 import { type Clock, FrameKind, SkeinError, waitAtMost } from "@skein/kernel";
@@ -56,8 +56,6 @@ export async function closeEngine(engine: Engine, grace: number, owner: Owner, t
 	if (grace > 0 && tells.pending > 0) await tells.flush(clock, TELL_FLUSH_SHARE * grace);
 	engine.membership.broadcast({ kind: "goodbye", reason: "the node is shutting down" });
 	const isDrained = await drainWithin(engine, { start, grace }, owner, tells);
-	// Without a grace period, the threads have had no time to report the tells that have arrived.
-	const tellsOfTasks = isDrained || grace === 0 ? 0 : engine.countAwaitedTells();
 	const losses = await engine.losses();
 	for (const loss of losses) {
 		const message = `node ${engine.node.description.name} is shutting down, and ${loss}`;
@@ -71,9 +69,10 @@ export async function closeEngine(engine: Engine, grace: number, owner: Owner, t
 		await waitAtMost(clock, QUIET_MOMENT_MS, engine.node.drain());
 		await lastReplies.finish(Math.min(start + grace, clock.now() + LAST_REPLIES_MS));
 	}
+	// No reply or report is read between this count and `close`, so no tell counts twice.
 	for (const [count, whose] of [
 		[tells.pending, "the program's"],
-		[tellsOfTasks, "its tasks'"],
+		[engine.countUnconfirmedTells(), "its tasks'"],
 	] as const) {
 		if (count === 0) continue;
 		owner.deadLetters += count;

@@ -22,6 +22,7 @@ import {
 	type PeerCalls,
 	type PeerReader,
 	type RunningTask,
+	type TellCounter,
 } from "@skein/pool/thread";
 import { findFunctionById } from "@skein/registry";
 
@@ -32,6 +33,8 @@ const KILL_CHECK_MS = 1_000;
 export interface RingReceiver {
 	readonly reader: PeerReader;
 	readonly calls: PeerCalls;
+	/** Counts the writer's tells. */
+	readonly tells: TellCounter;
 	readonly tasks: DirectTasks;
 	/** The task that serves the ring. */
 	readonly task: RunningTask;
@@ -107,14 +110,17 @@ export class ArrivedTell extends ArrivedMessage {
 
 	onValue(): boolean {
 		if (this.frame === undefined) return false;
+		this.ring.tells.confirm();
 		this.acknowledge(FrameKind.ok);
 		this.ring.ended();
 		return true;
 	}
 
 	override onFrame(reply: Frame): void {
+		const kind = frameKind(reply.view, reply.start);
 		// Nobody reads the reports of a tell.
-		if (frameKind(reply.view, reply.start) >= FrameKind.items) return;
+		if (kind >= FrameKind.items) return;
+		if (kind === FrameKind.ok) this.ring.tells.confirm();
 		// The writer expects a reply only after it has read this.
 		this.acknowledge(FrameKind.started);
 		super.onFrame(reply);

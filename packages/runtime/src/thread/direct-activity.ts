@@ -5,7 +5,7 @@
  * The counts also leave before each reply to the node. So the metrics include the calls of a task by the time its result arrives.
  */
 import { type Clock, type Frame, FrameKind, frameKind } from "@skein/kernel";
-import { type ChannelServer, type DirectTasks, encodeJsonFrame } from "@skein/pool/thread";
+import { type ChannelServer, type DirectTasks, encodeJsonFrame, type TellCounter } from "@skein/pool/thread";
 import { describeFailure } from "../call/call-log.js";
 import { bucketOf } from "../call/call-statistics.js";
 import type { CountedCalls, FinalStatus } from "../call/ended-call.js";
@@ -16,8 +16,8 @@ import type { PendingCalls } from "../call/pending-calls.js";
 export interface DirectReport {
 	/** If false, no direct call is in flight, and the next one will be announced. */
 	readonly isBusy: boolean;
-	/** The number of tells in flight on any path. If it is 0, the next one will be announced. The node does not know one that waits for its actor's address. */
-	readonly tells: number;
+	/** The same for tells on any path. The node does not know one that waits for the address of its actor. */
+	readonly hasTells: boolean;
 	readonly open: number;
 	readonly ended: readonly CountedCalls[];
 }
@@ -32,6 +32,7 @@ type Hold = Pick<PendingCalls, "hold" | "release">;
 const STATUSES: readonly FinalStatus[] = ["ok", "threw", "cancelled", "lost"];
 
 export class DirectActivity {
+	readonly tells: TellCounter;
 	readonly #server: ChannelServer;
 	/** Undefined if the thread makes no direct calls. Its tells are reported anyway. */
 	readonly #tasks: DirectTasks | undefined;
@@ -42,13 +43,13 @@ export class DirectActivity {
 	#last: Counting | undefined;
 	#lastKey = -1;
 	#open = 0;
-	#tells = 0;
 	#hasTells = false;
 	#isBusy = false;
 	#isScheduled = false;
 
 	/** @param alive is held while the thread is busy. Absent in the main thread, whose exit it must not delay */
-	constructor(server: ChannelServer, clock: Clock, alive?: Hold) {
+	constructor(server: ChannelServer, tells: TellCounter, clock: Clock, alive?: Hold) {
+		this.tells = tells;
 		this.#alive = alive;
 		this.#server = server;
 		this.#tasks = server.direct?.tasks;
@@ -75,7 +76,7 @@ export class DirectActivity {
 	}
 
 	countTell(change: 1 | -1): void {
-		this.#tells += change;
+		this.tells.count(change);
 		if (!this.#isScheduled) this.#schedule();
 		if (this.#hasTells) return;
 		this.#hasTells = true;
@@ -125,7 +126,7 @@ export class DirectActivity {
 		this.#clock.schedule(REPORT_MS, () => {
 			this.#server.direct?.inbox.poll();
 			this.#isScheduled = false;
-			this.#hasTells = this.#tells > 0;
+			this.#hasTells = this.tells.open > 0;
 			if (this.#isBusy && this.#open === 0) {
 				this.#alive?.release();
 				this.#tasks!.endWatch();
@@ -138,7 +139,7 @@ export class DirectActivity {
 	#report(): void {
 		const report: DirectReport = {
 			isBusy: this.#isBusy,
-			tells: this.#hasTells ? Math.max(1, this.#tells) : 0,
+			hasTells: this.#hasTells,
 			open: this.#open,
 			ended: [...this.#ended.values()],
 		};

@@ -5,9 +5,11 @@ import {
 	adoptProcessInfo,
 	type ChannelOpening,
 	forwardLogs,
+	openRing,
 	outliveErrors,
 	printAtOnce,
 	serveChannel,
+	TellCounter,
 	threadValues,
 } from "@skein/pool/thread";
 import { adoptBarFlag } from "../map/progress-flag.js";
@@ -30,7 +32,8 @@ export function openWorkerChannel(opening: ChannelOpening): number {
 	const caller = new ThreadCaller(opening.origin, opening.streams, callClock, opening.node);
 	const server = serveChannel(opening, caller, callClock);
 	const takesCalls = platform.hasSharedClock && opening.direct?.replaceBlocked !== true;
-	caller.connect(server, { serve: offerRings(server), channel: opening.toThread, takesCalls });
+	const rings = { serve: offerRings(server), channel: opening.toThread, takesCalls };
+	caller.connect(server, new TellCounter(openRing(opening.toThread)), rings);
 	const spawner = new Spawner(caller);
 	spawner.configure(opening.functions);
 	setThreadSpawner(spawner);

@@ -173,6 +173,7 @@ export class RingLink extends OutgoingCall implements RingSender {
 		this.#open.delete(sequence);
 		activity.leaves();
 		activity.countReply(message, reply, 0);
+		if (frameKind(reply.view, reply.start) === FrameKind.ok) activity.tells.onConfirmed();
 		caller.receive(message, reply);
 	}
 
@@ -200,6 +201,7 @@ export class RingLink extends OutgoingCall implements RingSender {
 			else {
 				activity.leaves();
 				activity.count(message, "ok", 0);
+				activity.tells.onConfirmed();
 				caller.succeed(message);
 			}
 		}

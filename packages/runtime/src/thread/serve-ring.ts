@@ -26,11 +26,12 @@ import {
 	ReplyRingWriter,
 	type RingMemory,
 	type RunningTask,
+	TellCounter,
 } from "@skein/pool/thread";
 import { findFunctionById, type RegisteredFunction, registerFunction } from "@skein/registry";
+import { RING_ID } from "../call/is-tell.js";
 import { ArrivedCall, ArrivedTell, type RingReceiver } from "./arrived-message.js";
 
-const ID = "$skein/threads/ring";
 /** A writer that keeps computing does not wake the reader, so the ring is also read this often. */
 const POLL_MS = 5;
 /** A writer closes an idle ring much sooner, unless it is blocked, has ended, or awaits a reply. */
@@ -38,7 +39,7 @@ const MAX_IDLE_POLLS = 100;
 /** A writer that is blocked or has ended cannot stop its calls, so they are checked this often. An idle ring is read as often. */
 const CHECK_MS = 100;
 
-/** The last one is the ring from the node to the writer, which says when that thread has ended. */
+/** The last one is the ring from the node to the writer, which says when that thread has ended, and counts its tells. */
 export type RingMemories = [
 	messages: SharedArrayBuffer,
 	replies: SharedArrayBuffer,
@@ -49,13 +50,14 @@ export type RingMemories = [
 /** Registers the function whose task reads a ring for as long as that is open. */
 export function offerRings(server: ChannelServer): RegisteredFunction {
 	const serve = (...memories: RingMemories): Promise<void> => new ServedRing(server, memories).serve();
-	registerFunction(serve, { id: ID, module: import.meta.url });
-	return findFunctionById(ID)!;
+	registerFunction(serve, { id: RING_ID, module: import.meta.url });
+	return findFunctionById(RING_ID)!;
 }
 
 class ServedRing implements RingReceiver {
 	readonly reader: PeerReader;
 	readonly calls: PeerCalls;
+	readonly tells: TellCounter;
 	readonly tasks: DirectTasks;
 	readonly task: RunningTask = findCurrentTask()!;
 	readonly ids: string[] = [];
@@ -81,6 +83,7 @@ class ServedRing implements RingReceiver {
 		this.calls = new PeerCalls(calls);
 		this.#replies = new ReplyRingWriter(replies);
 		this.#channel = openRing(channel);
+		this.tells = new TellCounter(this.#channel);
 	}
 
 	get isWriterGone(): boolean {

@@ -28,9 +28,11 @@ import {
 	type NestedCalls,
 	type RunningTask,
 	sharedInResults,
+	type TellCounter,
 } from "@skein/pool/thread";
 import { realmFunctions } from "@skein/registry";
 import { CallEncoder, withSections } from "../call/call-encoder.js";
+import { isTell } from "../call/is-tell.js";
 import type { CallFailure, HandleOwner, OutgoingCall } from "../call/outgoing-call.js";
 import { decodeFailure, mayHaveRun, PendingCalls } from "../call/pending-calls.js";
 import { copiesOf } from "../call/prefer-copies.js";
@@ -76,13 +78,13 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		this.#encoder = new CallEncoder(origin);
 	}
 
-	connect(server: ChannelServer, rings?: RingAccess): void {
+	connect(server: ChannelServer, tells?: TellCounter, rings?: RingAccess): void {
 		this.#server = server;
 		sharedInResults.fetch = fetchToSend;
 		sharedInResults.hold = holdInside;
 		const { clock, node } = this;
-		if (node === undefined) return;
-		const activity = new DirectActivity(server, clock, rings && this.#pending);
+		if (node === undefined || tells === undefined) return;
+		const activity = new DirectActivity(server, tells, clock, rings && this.#pending);
 		this.#activity = activity;
 		if (server.direct === undefined) return;
 		const encode = (call: OutgoingCall, args: readonly unknown[]): Frame => this.#encodeDirect(call, args);
@@ -158,8 +160,11 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		const call = this.#pending.get(frameCall(frame.view, frame.start));
 		if (call === undefined) return;
 		recordOf(call)!.route?.refresh?.();
-		if (call.state !== "done") this.receive(call, frame);
-		else if (frameKind(frame.view, frame.start) < FrameKind.items) this.#remove(call);
+		const kind = frameKind(frame.view, frame.start);
+		if (call.state !== "done") {
+			if (kind === FrameKind.ok && isTell(call)) this.#activity?.tells.onConfirmed();
+			this.receive(call, frame);
+		} else if (kind < FrameKind.items) this.#remove(call);
 	}
 
 	receive(call: OutgoingCall, frame: Frame): void {
