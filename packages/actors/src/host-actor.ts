@@ -40,7 +40,7 @@ export interface SessionRequest {
 	/** The id of an actor class. Importing its module loads the actor runtime into the thread. */
 	readonly entry: string;
 	readonly module: string | undefined;
-	/** True if the home can use another key instead. Releases before 0.4.0 do not send it. */
+	/** True if the home will use another key instead. Releases before 0.4.0 do not send it. */
 	readonly acceptsRedirect?: boolean;
 }
 
@@ -240,7 +240,7 @@ export class HostedSessions extends Map<string, HostedSession> {
 		for (const [name, session] of this) session.ask(["doubt", name, duration, actor]).then(undefined, () => undefined);
 	}
 
-	/** Called when the time is over. Counts the tells that still wait in mailboxes, or for their receivers. */
+	/** Called when the time is over. Counts the tells that still wait in mailboxes, or were dropped without a report. The runtime counts those in flight. */
 	async abandon(clock: Clock): Promise<Unsaved> {
 		const askSender = (session: HostedSession) => askWithTimeout(session, ["undelivered"], clock);
 		const undelivered = Promise.all(Array.from(this.#sending.values(), askSender));
