@@ -185,7 +185,8 @@ export class OutputDirectory {
 				const isAbortable = PART.test(to) && isInBucket(this.address);
 				const id = isAbortable ? await this.#findWriteId(from) : undefined;
 				if (id !== undefined) this.#copies.set(to, id);
-				await this.#request((options) => renameFile(this.address, [from, to], { ...options, isAbortable }));
+				const abortGuard = isAbortable ? () => this.requireClaim() : undefined;
+				await this.#request((options) => renameFile(this.address, [from, to], { ...options, abortGuard }));
 			});
 		} catch (error) {
 			if (isSkeinError(error, "SKEIN_FILES_MISSING")) await this.requireClaim();
@@ -198,7 +199,7 @@ export class OutputDirectory {
 	async abortCopies(parts: Iterable<string>): Promise<void> {
 		if (!isInBucket(this.address)) return;
 		await forEachConcurrently([...new Set(parts)], CONCURRENCY, (name) =>
-			this.#request((options) => abortUploads(this.address + name, options)),
+			this.#request((options) => abortUploads(this.address + name, () => this.requireClaim(), options)),
 		);
 	}
 

@@ -12,7 +12,8 @@
  * W7  in a bucket, a rename is a copy that can end after a takeover. Stores may ignore conditions on it, so both jobs compare
  *     write ids: the later one after it has removed the marker, and the earlier one if it finds no marker.
  * W8  where the store allows it, that copy is a multipart upload, which the later job aborts before it completes its output.
- *     So it cannot end after that, even if the earlier job was killed and checks nothing.
+ *     So it cannot end after that, even if the earlier job was killed and checks nothing. A job checks its claim between
+ *     listing uploads and aborting them, so it aborts none of a later job.
  */
 import { Readable } from "node:stream";
 import { forEachConcurrently, type ListedFile } from "@skein/files";

@@ -140,6 +140,34 @@ it("a job fails if its copy is aborted, also in a retry and with an earlier part
 	expect(await readOutput()).toMatchObject({ "part-000000.txt": "earlier\n", ".skein-incomplete": "" });
 });
 
+it.each([
+	["in its copy", [], []],
+	["in the retry of its copy", [503], []],
+	["while it stops the copies of a killed job", [], [".skein-new-000000.killed"]],
+])("a job that is taken over %s does not abort the copy of the later job", async (_, statuses, hidden) => {
+	await write(["old"]);
+	for (const name of hidden) await store.send("PUT", pathOf(name), "killed");
+	const [isStalled, mayContinue] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+	intercept = async ({ method, url }) => {
+		if (method !== "GET" || !url!.includes("uploads=")) return undefined;
+		if (statuses.length > 0) return statuses.shift();
+		intercept = async ({ method, url }) => {
+			if (method !== "POST" || !url!.includes("uploadId")) return undefined;
+			mayContinue.resolve();
+			await earlier;
+			return undefined;
+		};
+		isStalled.resolve();
+		await mayContinue.promise;
+		return undefined;
+	};
+	const earlier = write(["earlier"]).catch((error: unknown) => error);
+	await isStalled.promise;
+	await write(["later"]);
+	expect(await earlier).toMatchObject({ code: "SKEIN_FILES_CONFLICT" });
+	expect(await readOutput()).toEqual({ "part-000000.txt": "later\n" });
+});
+
 it("a job warns of an open upload that it may not abort, and writes its output", async () => {
 	await store.send("POST", `${pathOf("part-000000.txt")}?uploads=`);
 	intercept = async ({ method, url }) => (method === "DELETE" && url!.includes("uploadId") ? 403 : undefined);
@@ -160,7 +188,7 @@ it("an abortable rename also keeps the id of a file that has headers of its own"
 	const directory = `s3://bucket/${directoryName}`;
 	await writeFile(`${directory}a`, "row", { contentType: "text/x-own" });
 	const id = await findWriteId(`${directory}a`, {});
-	await renameFile(directory, ["a", "b"], { isAbortable: true });
+	await renameFile(directory, ["a", "b"], { abortGuard: async () => undefined });
 	expect([id, await findWriteId(`${directory}b`, {})]).toEqual([expect.any(String), id]);
 });
 

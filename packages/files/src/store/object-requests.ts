@@ -101,8 +101,18 @@ export async function abortUpload(upload: StoreRequest, idleTimer: IdleTimer): P
 	});
 }
 
+/**
+ * Throws unless the caller is still the latest writer of a key. It runs after the open uploads were listed, so none of
+ * those that are aborted belongs to a later writer.
+ */
+export type AbortGuard = () => Promise<void>;
+
 /** Aborts the multipart uploads of all clients to a key. Returns false if they cannot be listed. */
-export async function abortOpenUploads(address: StoreAddress, idleTimer: IdleTimer): Promise<boolean> {
+export async function abortOpenUploads(
+	address: StoreAddress,
+	guard: AbortGuard,
+	idleTimer: IdleTimer,
+): Promise<boolean> {
 	// MinIO finds uploads only by their whole key.
 	const request = { ...address, key: "", query: { "encoding-type": "url", prefix: address.key, uploads: "" } };
 	const { text } = await send(request, { method: "GET" }, idleTimer).catch((error) => {
@@ -110,7 +120,9 @@ export async function abortOpenUploads(address: StoreAddress, idleTimer: IdleTim
 		return { text: "" };
 	});
 	const keyIn = nameReader(text, "");
-	for (const upload of elementsOf(text, "Upload").filter((one) => keyIn(one, "Key") === address.key))
+	const uploads = elementsOf(text, "Upload").filter((one) => keyIn(one, "Key") === address.key);
+	if (uploads.length > 0) await guard();
+	for (const upload of uploads)
 		await abortUpload({ ...address, query: { uploadId: textIn(upload, "UploadId") ?? "" } }, idleTimer).catch(
 			(error) => {
 				if (!isUnavailable(error)) throw error;

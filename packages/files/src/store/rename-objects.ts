@@ -14,6 +14,7 @@ import { escaped, type StoreAddress } from "./file-in-store.js";
 import { keysBelow, textIn } from "./list-bucket.js";
 import { type ObjectHeaders, WRITE_ID_HEADER } from "./object-headers.js";
 import {
+	type AbortGuard,
 	abortOpenUploads,
 	abortUpload,
 	beginUpload,
@@ -57,8 +58,8 @@ export async function copyObject(copy: ObjectCopy, idleTimer: IdleTimer): Promis
  * Aborts earlier copies to the key, and copies in a way that a later one can abort: as a multipart upload. A plain copy
  * may take effect at any time after the store has read its source. It is the fallback for a store without such uploads.
  */
-export async function copyAbortably(copy: ObjectCopy, idleTimer: IdleTimer): Promise<string> {
-	if (!(await abortOpenUploads(copy.to, idleTimer))) return copyObject(copy, idleTimer);
+export async function copyAbortably(copy: ObjectCopy, guard: AbortGuard, idleTimer: IdleTimer): Promise<string> {
+	if (!(await abortOpenUploads(copy.to, guard, idleTimer))) return copyObject(copy, idleTimer);
 	try {
 		return await copyInParts(copy, idleTimer);
 	} catch (error) {

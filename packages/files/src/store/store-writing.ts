@@ -22,6 +22,7 @@ import {
 	WRITE_ID_HEADER,
 } from "./object-headers.js";
 import {
+	type AbortGuard,
 	abortOpenUploads,
 	EMPTY_FILE,
 	findObject,
@@ -102,12 +103,12 @@ export class StoreWriting implements FileWriting {
 		if (path !== "") await keepParent(address, idleTimer);
 	}
 
-	async abortUploads(path: string, idleTimer: IdleTimer): Promise<void> {
-		await abortOpenUploads(this.#at(path), idleTimer);
+	async abortUploads(path: string, guard: AbortGuard, idleTimer: IdleTimer): Promise<void> {
+		await abortOpenUploads(this.#at(path), guard, idleTimer);
 	}
 
-	/** @param isAbortable whether `abortUploads`, or a later such rename to the same path, stops the rename of a file */
-	async rename(path: string, newPath: string, idleTimer: IdleTimer, isAbortable = false): Promise<void> {
+	/** @param abortGuard with it, `abortUploads` or a later such rename to the same path stops the rename of a file */
+	async rename(path: string, newPath: string, idleTimer: IdleTimer, abortGuard?: AbortGuard): Promise<void> {
 		const [from, to] = [this.#at(path), this.#at(newPath)];
 		const { kind } = await this.#source.stat(path, idleTimer);
 		if (from.key === to.key) return;
@@ -121,7 +122,8 @@ export class StoreWriting implements FileWriting {
 		}
 		const object = await headObject(from, idleTimer);
 		const headers = await this.#headersAfterRename({ path, newPath, object }, idleTimer);
-		await (isAbortable ? copyAbortably : copyObject)({ from, to, size: object.state.size, headers }, idleTimer);
+		const copy = { from, to, size: object.state.size, headers };
+		await (abortGuard === undefined ? copyObject(copy, idleTimer) : copyAbortably(copy, abortGuard, idleTimer));
 		await retryStep(from, idleTimer, () => removeUnchanged(from, object.tag, idleTimer));
 		if (path !== "") await keepParent(from, idleTimer);
 		this.#recordRename(path, object.headers);
