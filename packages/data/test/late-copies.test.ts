@@ -90,3 +90,15 @@ it("the output stays complete if the later job has resumed the earlier one", asy
 	await endEarlierJob();
 	expect(output()).toEqual({ part: "earlier\n", isMarked: false });
 });
+
+it("a part keeps its rows in a store that takes a copy into an upload for an empty part", async () => {
+	const bucket = await serveMemoryBucket({ onTestFinished, stubEnv: vi.stubEnv });
+	const respond = bucket.respond.bind(bucket);
+	bucket.respond = (request, body, response) => {
+		if (request.url!.includes("partNumber=")) return response.writeHead(200, { etag: '"empty"' }).end();
+		if (request.method !== "GET" || !request.url!.includes("uploads=")) return respond(request, body, response);
+		return response.end("<ListMultipartUploadsResult></ListMultipartUploadsResult>");
+	};
+	await (await prepare("row")).writer.commit();
+	expect(bucket.objects.get(PART)?.body.toString()).toBe("row\n");
+});

@@ -197,6 +197,8 @@ it.each([
 	["does not allow listing uploads", "GET", "uploads=", 403],
 	["has no multipart uploads", "POST", "uploads=", 501],
 	["does not copy into an upload", "PUT", "partNumber=", 400],
+	["takes a copy into an upload for a part that lacks its length", "PUT", "partNumber=", 411],
+	["does not match the condition of a copy into an upload", "PUT", "partNumber=", 412],
 ])("the parts are renamed in a store that %s", async (_, refused, query, status) => {
 	intercept = async ({ method, url }) => (method === refused && url!.includes(query) ? status : undefined);
 	await write(["row"]);

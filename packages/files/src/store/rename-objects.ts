@@ -206,6 +206,9 @@ async function copyInParts({ from, to, headers }: ObjectCopy, idleTimer: IdleTim
 			const source = { ...copySource(from), "x-amz-copy-source-if-match": tag, ...slice };
 			const part = { ...to, query: { partNumber: index + 1, ...upload.query } };
 			tags[index] = textIn((await send(part, { ...EMPTY_FILE, headers: source }, idleTimer)).text, "ETag") ?? "";
+			// A store that ignores the source has stored an empty part, and has sent its ETag as a header.
+			if (tags[index] === "")
+				throw fileError("EIO", `${nameOf(to)}: the store does not copy into an upload`, undefined, { status: 501 });
 		});
 		return textIn((await completeUpload(upload, { tags }, idleTimer)).text, "ETag") ?? "";
 	} catch (error) {

@@ -66,10 +66,10 @@ export function falseIfDenied(error: unknown): false {
 	throw error;
 }
 
-/** Whether the store lacks an operation, or does not allow it for these credentials. */
+/** Whether the store lacks an operation, rejects its headers, or does not allow it for these credentials. */
 export function isUnavailable(error: unknown): boolean {
 	const { status = 0 } = httpFailureOf(error);
-	return status === 501 || ([400, 403, 405].includes(status) && transientOf(error) === undefined);
+	return status === 501 || ([400, 403, 405, 411, 412].includes(status) && transientOf(error) === undefined);
 }
 
 export function toFileError(refusal: StoreError, request: RequestInfo): Error {
