@@ -140,6 +140,15 @@ it("a job fails if its copy is aborted, also in a retry and with an earlier part
 	expect(await readOutput()).toMatchObject({ "part-000000.txt": "earlier\n", ".skein-incomplete": "" });
 });
 
+it("a job fails if the retry of its copy gets a 404 without a code, although an earlier part is in place", async () => {
+	await write(["earlier"]);
+	const statuses = [503, 404];
+	intercept = async ({ method, url }) =>
+		method === "POST" && url!.includes("uploadId") ? statuses.shift() : undefined;
+	await expect(write(["later"])).rejects.toMatchObject({ code: "SKEIN_FILES_CONFLICT" });
+	expect(await readOutput()).toMatchObject({ "part-000000.txt": "earlier\n", ".skein-incomplete": "" });
+});
+
 it.each([
 	["in its copy", [], []],
 	["in the retry of its copy", [503], []],

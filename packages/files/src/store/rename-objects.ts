@@ -64,7 +64,7 @@ export async function copyAbortably(copy: ObjectCopy, guard: AbortGuard, idleTim
 		return await copyInParts(copy, idleTimer);
 	} catch (error) {
 		// As ENOENT, it would mean that the source is gone, which a retry takes for success.
-		if (httpFailureOf(error).refusal === "NoSuchUpload")
+		if (errnoOf(error) === "ENOENT" || httpFailureOf(error).refusal === "NoSuchUpload")
 			throw fileError("EBUSY", `${nameOf(copy.to)} was not stored, because another writer aborted the copy`, error);
 		if (!isUnavailable(error)) throw error;
 		return copyObject(copy, idleTimer);
