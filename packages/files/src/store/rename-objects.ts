@@ -14,6 +14,7 @@ import { escaped, type StoreAddress } from "./file-in-store.js";
 import { keysBelow, textIn } from "./list-bucket.js";
 import { type ObjectHeaders, WRITE_ID_HEADER } from "./object-headers.js";
 import {
+	type AbortGuard,
 	abortOpenUploads,
 	abortUpload,
 	beginUpload,
@@ -57,13 +58,13 @@ export async function copyObject(copy: ObjectCopy, idleTimer: IdleTimer): Promis
  * Aborts earlier copies to the key, and copies in a way that a later one can abort: as a multipart upload. A plain copy
  * may take effect at any time after the store has read its source. It is the fallback for a store without such uploads.
  */
-export async function copyAbortably(copy: ObjectCopy, idleTimer: IdleTimer): Promise<string> {
-	if (!(await abortOpenUploads(copy.to, idleTimer))) return copyObject(copy, idleTimer);
+export async function copyAbortably(copy: ObjectCopy, guard: AbortGuard, idleTimer: IdleTimer): Promise<string> {
+	if (!(await abortOpenUploads(copy.to, guard, idleTimer))) return copyObject(copy, idleTimer);
 	try {
 		return await copyInParts(copy, idleTimer);
 	} catch (error) {
 		// As ENOENT, it would mean that the source is gone, which a retry takes for success.
-		if (httpFailureOf(error).refusal === "NoSuchUpload")
+		if (errnoOf(error) === "ENOENT" || httpFailureOf(error).refusal === "NoSuchUpload")
 			throw fileError("EBUSY", `${nameOf(copy.to)} was not stored, because another writer aborted the copy`, error);
 		if (!isUnavailable(error)) throw error;
 		return copyObject(copy, idleTimer);
@@ -205,6 +206,9 @@ async function copyInParts({ from, to, headers }: ObjectCopy, idleTimer: IdleTim
 			const source = { ...copySource(from), "x-amz-copy-source-if-match": tag, ...slice };
 			const part = { ...to, query: { partNumber: index + 1, ...upload.query } };
 			tags[index] = textIn((await send(part, { ...EMPTY_FILE, headers: source }, idleTimer)).text, "ETag") ?? "";
+			// A store that ignores the source has stored an empty part, and has sent its ETag as a header.
+			if (tags[index] === "")
+				throw fileError("EIO", `${nameOf(to)}: the store does not copy into an upload`, undefined, { status: 501 });
 		});
 		return textIn((await completeUpload(upload, { tags }, idleTimer)).text, "ETag") ?? "";
 	} catch (error) {
