@@ -10,6 +10,7 @@ import {
 	currentThreads,
 	findCurrentTask,
 	type NodeService,
+	separateKeys,
 } from "@skein/runtime/seam";
 import {
 	type ActorEntry,
@@ -61,6 +62,8 @@ export const hostActors = distributed({ id: "skein/actors/host", ...service }, (
 	const task = findCurrentTask()!;
 	const threads = () => task.enter(currentThreads);
 	currentCaller().checkCall(request.entry);
+	// A key that has actors has a call, so only those without actors move to a thread that has started late.
+	separateKeys();
 	const thread = callAt({ node, key: request.key }, { background: true });
 	const sender = callAt({ node, key: request.key }, NEVER_EVICTED);
 	// The generator starts later, when the current task is no longer known.

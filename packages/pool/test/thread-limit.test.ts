@@ -47,10 +47,21 @@ it("the pool works with the threads that it has, warns, and starts the missing o
 	await expect.poll(() => countThreads(pool), PATIENT).toBe(2);
 });
 
+it("a key stays in the thread that it shares when a late one joins, because that may hold its state", async () => {
+	using _warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	using limit = limitThreads(1);
+	await using pool = startPool(2);
+	const threadOf = async (key: number) => (await pool.callWith(key, "brokenIn", -1).reply).value;
+	const before = [await threadOf(0), await threadOf(1)];
+	limit.allowed = 1;
+	await expect.poll(() => countThreads(pool), PATIENT).toBe(2);
+	expect([await threadOf(0), await threadOf(1)]).toEqual(before);
+});
+
 it.each([
 	["has no calls", false],
 	["has finished its last call", true],
-])("a key that shares a thread moves to a late one when it %s", async (_, isBusy) => {
+])("a key that shares a thread is separated from it when it %s", async (_, isBusy) => {
 	using _warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 	using limit = limitThreads(1);
 	await using pool = startPool(2);
@@ -62,9 +73,11 @@ it.each([
 	const held = isBusy ? pool.callWith(1, "heldUntil", last.id) : undefined;
 	limit.allowed = 1;
 	await expect.poll(() => countThreads(pool), PATIENT).toBe(2);
+	pool.pool.separateKeys();
 	if (isBusy) expect(await threadOf(1)).toBe(shared);
 	last.open();
 	await held?.reply;
+	pool.pool.separateKeys();
 	expect(await threadOf(1)).not.toBe(shared);
 	expect(await threadOf(0)).toBe(shared);
 });

@@ -75,7 +75,13 @@ export type { ArgumentsOf, Received, StandIn } from "./place/stand-in.js";
 export { type MountMetrics, openMounts } from "./runtime-metrics.js";
 export { callAt, callHere } from "./service/call-at.js";
 export { connectNats } from "./service/connect-nats.js";
-export { currentAmounts, currentCaller, currentService, currentThreads } from "./service/current-service.js";
+export {
+	currentAmounts,
+	currentCaller,
+	currentService,
+	currentThreads,
+	separateKeys,
+} from "./service/current-service.js";
 export { replicated, unlessOtherWrote } from "./service/jetstream-requests.js";
 export type { LazyService, NodeStop, ServiceSettings } from "./service/node-service.js";
 export { openTrust } from "./service/open-trust.js";

@@ -166,7 +166,6 @@ export class ChannelSupervisor {
 		channel.since = this.#options.clock.now();
 		channel.quota = this.#options.recycle?.tasks ?? NO_QUOTA;
 		queued.channels = [...queued.channels, channel];
-		queued.keyed.onJoined(() => this.#pool.calls.table.values());
 		this.warmUp.onOpened(channel);
 		this.#pool.pumpSoon();
 		return channel;

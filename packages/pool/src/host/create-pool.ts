@@ -73,6 +73,8 @@ export interface WorkerPool extends Pool {
 	of(key: number): Pool;
 	/** @internal The thread that runs the calls of each key below the number of threads. */
 	threadsByKey(): readonly (ThreadState | undefined)[];
+	/** @internal Keys without calls leave a thread that they share, if another one is free. */
+	separateKeys(): void;
 	/** @internal The number of tells of its threads that have neither arrived nor failed. Blocked threads count, too. */
 	countUnconfirmedTells(): number;
 	/** All pending calls, including those with a key. */
@@ -217,6 +219,10 @@ class ThreadPool implements WorkerPool {
 
 	threadsByKey(): readonly (ThreadState | undefined)[] {
 		return this.#queued.keyed.channels();
+	}
+
+	separateKeys(): void {
+		this.#queued.keyed.separate(() => this.open());
 	}
 
 	countUnconfirmedTells(): number {

@@ -7,8 +7,8 @@
  *     says whether a call had started. Later calls run in another thread, whose `CallerTable` says who may not know that yet.
  * Y3  calls with a key and calls without one do not count against each other's limits. They may wait for each other, and would deadlock
  *     otherwise.
- * Y4  while a thread is missing, shards share the others. One that has no calls holds no state, so it moves when a thread joins, or else
- *     when its last call has ended.
+ * Y4  while a thread is missing, shards share the others. They stay when a thread joins, because a key may have state between its calls.
+ *     Only `separate` moves them.
  */
 import type { Clock, Frame, Pool, PoolCall } from "@skein/kernel";
 import { CallerTable } from "../ring/caller-table.js";
@@ -33,10 +33,6 @@ export class KeyedCalls {
 	readonly #clock: Clock;
 	readonly #channels: () => readonly WorkerChannel[];
 	readonly #send: SendQueued;
-	/** Returns all pending calls. */
-	#calls: () => readonly PoolCall[] = () => [];
-	/** One call of each shard that would move to a free thread if it had none (Y4). */
-	#obstacles: PoolCall[] = [];
 	#isLosing = false;
 
 	/** @param channels those that take new calls */
@@ -69,7 +65,6 @@ export class KeyedCalls {
 
 	/** Sends the calls for which there is capacity now. */
 	pump(): void {
-		if (this.#obstacles.some(isDone)) this.#separate();
 		for (const shard of this.#shards) {
 			for (let call = shard?.queue.peek(); call !== undefined; call = shard.queue.peek()) {
 				shard.channel ??= this.#bind(shard, call.key!);
@@ -82,12 +77,16 @@ export class KeyedCalls {
 	}
 
 	/**
-	 * Called when a thread has joined the pool (Y4).
+	 * Takes the shards without calls off the threads that they share, if another thread is free (Y4).
 	 * @param calls returns all pending calls
 	 */
-	onJoined(calls: () => readonly PoolCall[]): void {
-		this.#calls = calls;
-		this.#separate();
+	separate(calls: () => readonly PoolCall[]): void {
+		if (this.#channels().every((channel) => this.has(channel))) return;
+		for (const shard of this.#shards) {
+			if (shard?.channel === undefined) continue;
+			const isShared = this.#shards.some((other) => other !== shard && other?.channel === shard.channel);
+			if (isShared && !calls().some(({ key }) => key !== undefined && this.#shardOf(key) === shard)) unbind(shard);
+		}
 	}
 
 	/** The thread that each shard has, or would get now. */
@@ -131,19 +130,6 @@ export class KeyedCalls {
 			failCalls();
 		} finally {
 			this.#isLosing = false;
-		}
-	}
-
-	/** Takes the shards without calls off the threads that they share (Y4). */
-	#separate(): void {
-		this.#obstacles = [];
-		if (this.#channels().every((channel) => this.has(channel))) return;
-		for (const shard of this.#shards) {
-			if (shard?.channel === undefined) continue;
-			if (!this.#shards.some((other) => other !== shard && other?.channel === shard.channel)) continue;
-			const call = this.#calls().find(({ key }) => key !== undefined && this.#shardOf(key) === shard);
-			if (call === undefined) unbind(shard);
-			else this.#obstacles.push(call);
 		}
 	}
 
@@ -195,8 +181,6 @@ function unbind(shard: Shard, unserved: readonly number[] = []): void {
 	shard.channel = undefined;
 	if (callers.size > 0) shard.predecessor = { origin: channel.origin, callers: [...callers] };
 }
-
-const isDone = ({ phase }: PoolCall): boolean => phase === "done";
 
 const callersOf = ({ ends }: WorkerChannel): CallerTable => new CallerTable(ends.callers!);
 

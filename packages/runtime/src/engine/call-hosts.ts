@@ -67,7 +67,7 @@ export class CallHosts {
 				clock: this.#threads.callClock ?? this.#threads.clock,
 				node: node.name,
 				streams,
-				owner: { service, runtime: this.#runtime, accessOf, threads: () => this.#threads.pool.threadsByKey() },
+				owner: { service, runtime: this.#runtime, accessOf, workers: this.#threads.pool },
 				asksAtOnce: service.asksAtOnce,
 				find,
 			});

@@ -1,6 +1,7 @@
 /** What a function of a service can ask about the call that it handles on the node's main thread. */
 import { type ResourceAmounts, SkeinError, type ThreadState } from "@skein/kernel";
 import type { CallerAccess } from "@skein/node";
+import type { WorkerPool } from "@skein/pool";
 import { findCurrentTask } from "@skein/pool/thread";
 import type { ServiceOf } from "./node-service.js";
 
@@ -10,7 +11,7 @@ interface Served {
 	readonly runtime: unknown;
 	/** The caller's access rights under the node's rules. Undefined if everything is allowed. */
 	readonly accessOf: (call: number) => CallerAccess | undefined;
-	readonly threads: () => readonly (ThreadState | undefined)[];
+	readonly workers: WorkerPool;
 }
 
 /** Undefined outside the functions of services. */
@@ -33,7 +34,10 @@ export function currentService<S extends ServiceOf<never>>(): S {
 export const currentAmounts = (): ResourceAmounts => findCurrentTask()?.amounts ?? {};
 
 /** The worker threads of the node whose service is running, by the keys of their calls. Empty outside a service. */
-export const currentThreads = (): readonly (ThreadState | undefined)[] => findServed()?.threads() ?? [];
+export const currentThreads = (): readonly (ThreadState | undefined)[] => findServed()?.workers.threadsByKey() ?? [];
+
+/** Makes the keys of that node that have no calls leave a thread that they share, if another one is free. They lose their state. */
+export const separateKeys = (): void => findServed()?.workers.separateKeys();
 
 const ANYBODY: CallerAccess = { checkCall() {}, checkPart() {}, mayUsePart: () => true };
 
