@@ -12,6 +12,7 @@ function counters(earlier = 0) {
 it.each([0, 2 ** 31 - 1])("a confirmation counts once, whether or not the thread has read it (after %i)", (earlier) => {
 	const { thread, node } = counters(earlier);
 	for (let i = 0; i < 3; i += 1) thread.count(1);
+	expect(node.unconfirmed).toBe(3);
 	node.confirm();
 	expect(node.unconfirmed).toBe(2);
 	thread.onConfirmed();
@@ -27,4 +28,27 @@ it("the confirmation of a tell that the thread has given up does not hide a late
 	expect(node.unconfirmed).toBe(0);
 	thread.count(1);
 	expect(node.unconfirmed).toBe(1);
+});
+
+it.each([0, 1])("a late confirmation that the thread reads changes no count (%i other tells in flight)", (others) => {
+	const { thread, node } = counters();
+	for (let i = 0; i <= others; i += 1) thread.count(1);
+	thread.count(-1);
+	node.confirm();
+	thread.count(1);
+	thread.onConfirmed();
+	thread.count(0);
+	expect(node.unconfirmed).toBe(others + 1);
+});
+
+it("a late confirmation does not count twice when the numbers wrap around", () => {
+	const { thread, node } = counters(2 ** 31 - 2);
+	node.confirm();
+	thread.count(1);
+	node.confirm();
+	for (const change of [0, -1] as const) {
+		thread.onConfirmed();
+		thread.count(change);
+	}
+	expect(node.unconfirmed).toBe(0);
 });

@@ -68,3 +68,46 @@ console.log(runtime.metrics().deadLetters);`;
 	expect(stdout, stderr).toBe(`${row.lost}\n`);
 	expect(stderr.match(/\d+ of its tasks' tells/g) ?? []).toEqual(row.lost > 0 ? ["2 of its tasks' tells"] : []);
 });
+
+const LOSER = `import { existsSync, writeFileSync } from "node:fs";
+import { setImmediate } from "node:timers/promises";
+import { threadId } from "node:worker_threads";
+import { actor, distributed, place, tell } from "skein";
+export class Loser {
+	thread() {
+		return threadId;
+	}
+	/** The tell is made after the message, so that it has no deadline. */
+	lose() {
+		const spare = place().withNodeSelector({ role: "spare" }).waitForNodes();
+		void setImmediate().then(() => tell(spare.spawnActor(Loser)).thread());
+	}
+	hold() {
+		while (!existsSync("blocked"));
+	}
+}
+actor(Loser, { id: "my-app/Loser", module: import.meta.url });
+export const outlast = distributed({ id: "my-app/outlast", module: import.meta.url, timeout: 2_000 }, async (both) => {
+	const end = Date.now() + 2_100;
+	const [own, other] = (await both[0].thread()) === threadId ? both : both.toReversed();
+	await Promise.all([own.lose(), other.thread()]);
+	tell(other).hold();
+	await setImmediate();
+	await setImmediate();
+	writeFileSync("blocked", "");
+	while (Date.now() < end);
+});`;
+
+it("a confirmation that comes after the deadline of its tell does not hide another tell", async () => {
+	const app = `import { Runtime, spawnActor, spawnFn } from "skein";
+import { Loser, outlast } from "./tasks.js";
+const runtime = Runtime.current();
+const both = [spawnActor(Loser), spawnActor(Loser)];
+await Promise.all(both.map((one) => one.thread()));
+await spawnFn(outlast, both).outcome();
+await Promise.all(both.map((one) => one.thread()));
+await runtime.shutdown({ grace: 500 });`;
+	using project = userProject({ "tasks.js": LOSER, "app.js": app }, 2);
+	const { stderr } = await project.node("app.js");
+	expect(stderr).toContain("1 of its tasks' tells");
+});

@@ -25,14 +25,15 @@ export class TellCounter {
 		Atomics.add(this.#words, WORD.confirmedTells, 1);
 	}
 
-	/** The thread calls this when it reads such a confirmation, before `count(-1)`. */
+	/** The thread calls this when it reads such a confirmation, before `count`. */
 	onConfirmed(): void {
-		this.#read = (this.#read + 1) | 0;
+		// Otherwise `count` has skipped this one.
+		if (this.#read !== Atomics.load(this.#words, WORD.confirmedTells)) this.#read = (this.#read + 1) | 0;
 	}
 
-	/** The thread calls this when it makes a tell, and when one has an outcome. */
-	count(change: 1 | -1): void {
-		// It never reads the confirmation of a tell that it has given up.
+	/** The thread calls this when it makes a tell, and when one has an outcome. The change is 0 for the confirmation of one that it had given up. */
+	count(change: 1 | 0 | -1): void {
+		// It never reads the confirmations in a ring that it has given up.
 		if (this.open === 0) this.#read = Atomics.load(this.#words, WORD.confirmedTells);
 		this.open += change;
 		this.#words[WORD.sentTells] = this.#read + this.open;

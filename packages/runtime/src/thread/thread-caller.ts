@@ -161,10 +161,13 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		if (call === undefined) return;
 		recordOf(call)!.route?.refresh?.();
 		const kind = frameKind(frame.view, frame.start);
-		if (call.state !== "done") {
-			if (kind === FrameKind.ok && isTell(call)) this.#activity?.tells.onConfirmed();
-			this.receive(call, frame);
-		} else if (kind < FrameKind.items) this.#remove(call);
+		const tells = kind === FrameKind.ok && isTell(call) ? this.#activity?.tells : undefined;
+		tells?.onConfirmed();
+		if (call.state !== "done") this.receive(call, frame);
+		else if (kind < FrameKind.items) {
+			tells?.count(0);
+			this.#remove(call);
+		}
 	}
 
 	receive(call: OutgoingCall, frame: Frame): void {
