@@ -12,6 +12,7 @@ import { recordOwnTell } from "./identity/early-crashes.js";
 import { countSentTell, countsSentTells } from "./identity/sent-tells.js";
 
 const POLL_MS = 10;
+const BACKGROUND = { background: true } as const;
 
 class PendingTells {
 	/** The number of tells that have neither arrived nor failed. */
@@ -27,7 +28,7 @@ class PendingTells {
 
 	onDropped(task: RunningTask, line: string | undefined): void {
 		this.count -= 1;
-		reportDroppedTell(task, line);
+		reportDroppedTell(task, line, this);
 	}
 }
 
@@ -44,11 +45,12 @@ function describeDrop({ id, entry }: RemoteActor, method: string, error: unknown
 }
 
 /** Makes the node count a tell that this thread has dropped as its sender or receiver, and print the line. */
-export function reportDroppedTell(task: RunningTask, line?: string): void {
-	const here = pendingOn(task.clock);
+export function reportDroppedTell(task: RunningTask, line?: string, here = pendingOn(task.clock)): void {
+	// After the last count, the node may have closed. A report then gets no reply, and must not keep the process alive.
+	const options = pending.get(task.clock) === here ? undefined : BACKGROUND;
 	// An aborted task could not report it.
 	const report: Promise<void> = task
-		.detached(() => callHere().spawnFn(countDeadLetter, line).outcome())
+		.detached(() => callHere(undefined, options).spawnFn(countDeadLetter, line).outcome())
 		.then(({ status }) => {
 			here.reports.delete(report);
 			if (status !== "ok") here.unreported += 1;
@@ -99,14 +101,13 @@ export async function flushTells(task: RunningTask, deadline = Number.POSITIVE_I
 }
 
 /**
- * Resolves with the number of dropped tells that the node has not counted. Each is reported once, because simulated threads share the
- * count. The node limits the time for this.
+ * Resolves with the number of dropped tells that the node has not counted. The node limits the time for this.
  */
 export async function takeUnreportedTells({ clock }: RunningTask): Promise<number> {
 	const here = pendingOn(clock);
+	// The rest may never settle, and the next runtime whose tasks run in this thread must not wait for them.
+	pending.set(clock, new PendingTells());
 	// The response is the node's last count, so it must not overtake a report.
 	await Promise.all(here.reports);
-	const { unreported } = here;
-	here.unreported = 0;
-	return unreported;
+	return here.unreported;
 }

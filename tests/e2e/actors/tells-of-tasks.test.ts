@@ -111,3 +111,18 @@ await runtime.shutdown({ grace: 500 });`;
 	const { stderr } = await project.node("app.js");
 	expect(stderr).toContain("1 of its tasks' tells");
 });
+
+it("a tell that one runtime has lost does not affect the stop of the next one in the same thread", async () => {
+	const app = `globalThis[Symbol.for("skein.ownThread")] = true;
+const { createRuntime } = await import("skein");
+const { Loser } = await import("./tasks.js");
+for (const [method, grace] of [["lose", 500], ["thread", 10_000]]) {
+	const runtime = await createRuntime();
+	await runtime.place().spawnActor(Loser)[method]();
+	await runtime.shutdown({ grace });
+	console.log(runtime.metrics().deadLetters, runtime.hasLostData);
+}`;
+	using project = userProject({ "tasks.js": LOSER, "app.js": app });
+	const { stdout, stderr } = await project.node("app.js");
+	expect(stdout, stderr).toBe("1 false\n0 false\n");
+});
