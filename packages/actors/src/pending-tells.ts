@@ -1,18 +1,16 @@
 /** Tracks each `tell` until its actor has it. One that never arrives is counted, and a stopping node waits for those of its threads. */
-import { atTurnEnd, type Clock, errorMessage, isSkeinError, wait } from "@skein/kernel";
+import { atTurnEnd, errorMessage, isSkeinError, wait } from "@skein/kernel";
 import { findFunction } from "@skein/registry";
 import type { JoinHandle } from "@skein/runtime";
 import { callHere, findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import type { MessageHead } from "./actor-call.js";
 import type { RemoteActor } from "./actor-refs.js";
-import { ByClock } from "./by-clock.js";
 import { describeActor } from "./cell-errors.js";
 import { countDeadLetter } from "./home-calls.js";
 import { recordOwnTell } from "./identity/early-crashes.js";
 import { countSentTell, countsSentTells } from "./identity/sent-tells.js";
 
 const POLL_MS = 10;
-const BACKGROUND = { background: true } as const;
 
 class PendingTells {
 	/** The number of tells that have neither arrived nor failed. */
@@ -28,14 +26,17 @@ class PendingTells {
 
 	onDropped(task: RunningTask, line: string | undefined): void {
 		this.count -= 1;
-		reportDroppedTell(task, line, this);
+		reportDroppedTell(task, line);
 	}
 }
 
-/** By the clocks of their nodes, because simulated nodes share a thread. */
-const pending = new ByClock<PendingTells>();
+const pending = new WeakMap<object, PendingTells>();
 
-const pendingOn = (clock: Clock): PendingTells => pending.get(clock) ?? pending.set(clock, new PendingTells());
+/** In tests, several runtimes share the main thread. Each channel has its own table of callers, which its direct tasks have too. */
+function pendingOf({ host }: RunningTask): PendingTells {
+	const channel = host.callers ?? host;
+	return pending.get(channel) ?? pending.set(channel, new PendingTells()).get(channel)!;
+}
 
 /** A tell to an actor that has ended is ordinary, so it is only counted. */
 function describeDrop({ id, entry }: RemoteActor, method: string, error: unknown): string | undefined {
@@ -45,12 +46,11 @@ function describeDrop({ id, entry }: RemoteActor, method: string, error: unknown
 }
 
 /** Makes the node count a tell that this thread has dropped as its sender or receiver, and print the line. */
-export function reportDroppedTell(task: RunningTask, line?: string, here = pendingOn(task.clock)): void {
-	// After the last count, the node may have closed. A report then gets no reply, and must not keep the process alive.
-	const options = pending.get(task.clock) === here ? undefined : BACKGROUND;
+export function reportDroppedTell(task: RunningTask, line?: string): void {
+	const here = pendingOf(task);
 	// An aborted task could not report it.
 	const report: Promise<void> = task
-		.detached(() => callHere(undefined, options).spawnFn(countDeadLetter, line).outcome())
+		.detached(() => callHere().spawnFn(countDeadLetter, line).outcome())
 		.then(({ status }) => {
 			here.reports.delete(report);
 			if (status !== "ok") here.unreported += 1;
@@ -65,7 +65,7 @@ export function sendTell(to: RemoteActor, message: [MessageHead, ...unknown[]], 
 	const { tells } = to.senderFor(method);
 	if (!arePrimitives || tells.send === undefined || task === undefined || countsSentTells(task))
 		return void trackTell(tells.spawnFn(to.entry, ...message), to, method, tells.countsTells);
-	const here = pendingOn(task.clock);
+	const here = pendingOf(task);
 	const onError = (error: unknown): void => atTurnEnd(() => here.onDropped(task, describeDrop(to, method, error)));
 	tells.send(to.entry, message, { onValue: here.onArrived, onError });
 	here.count += 1;
@@ -84,7 +84,7 @@ function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: string, i
 		);
 		return;
 	}
-	const here = pendingOn(task.clock);
+	const here = pendingOf(task);
 	here.count += 1;
 	sent.then(here.onArrived, (error: unknown) => here.onDropped(task, describeDrop(to, method, error)));
 }
@@ -94,20 +94,21 @@ function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: string, i
  * grace period, at which the node counts the rest, and ends this task.
  */
 export async function flushTells(task: RunningTask, deadline = Number.POSITIVE_INFINITY): Promise<boolean> {
-	const here = pendingOn(task.clock);
+	const here = pendingOf(task);
 	while (here.count + here.reports.size > 0 && !task.aborted && task.clock.now() < deadline)
 		await wait(task.clock, POLL_MS);
 	return here.count + here.reports.size + here.unreported === 0;
 }
 
 /**
- * Resolves with the number of dropped tells that the node has not counted. The node limits the time for this.
+ * Resolves with the number of dropped tells that the node has not counted. Each is reported once, because several sessions may share
+ * the thread. The node limits the time for this.
  */
-export async function takeUnreportedTells({ clock }: RunningTask): Promise<number> {
-	const here = pendingOn(clock);
-	// The rest may never settle, and the next runtime whose tasks run in this thread must not wait for them.
-	pending.set(clock, new PendingTells());
+export async function takeUnreportedTells(task: RunningTask): Promise<number> {
+	const here = pendingOf(task);
 	// The response is the node's last count, so it must not overtake a report.
 	await Promise.all(here.reports);
-	return here.unreported;
+	const { unreported } = here;
+	here.unreported = 0;
+	return unreported;
 }

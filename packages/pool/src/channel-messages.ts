@@ -138,8 +138,8 @@ export type ChannelEnds = Pick<
 	"port" | "bunPort" | "toThread" | "toHost" | "slots" | "callers" | "origin"
 >;
 
-/** Opens the thread's end of a channel in the main thread. */
-export type OpenHere = (opening: ChannelOpening) => Promise<void>;
+/** Opens the thread's end of a channel in the main thread, and resolves with the function that closes it. */
+export type OpenHere = (opening: ChannelOpening) => Promise<() => void>;
 
 /** The node asks whether a thread can take more than `limit` tasks of the function with the index `target`. */
 export interface MemoryRequest {

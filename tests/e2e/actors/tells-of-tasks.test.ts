@@ -87,6 +87,10 @@ export class Loser {
 	}
 }
 actor(Loser, { id: "my-app/Loser", module: import.meta.url });
+export const lose = distributed({ id: "my-app/lose", module: import.meta.url }, async () => {
+	new Loser().lose();
+	await setImmediate();
+});
 export const outlast = distributed({ id: "my-app/outlast", module: import.meta.url, timeout: 2_000 }, async (both) => {
 	const end = Date.now() + 2_100;
 	const [own, other] = (await both[0].thread()) === threadId ? both : both.toReversed();
@@ -112,17 +116,23 @@ await runtime.shutdown({ grace: 500 });`;
 	expect(stderr).toContain("1 of its tasks' tells");
 });
 
-it("a tell that one runtime has lost does not affect the stop of the next one in the same thread", async () => {
+it.each([
+	["an actor", "spawnActor(Loser).lose()", 500],
+	["an actor", "spawnActor(Loser).lose()", 0],
+	["a task", "spawnFn(lose)", 500],
+	["a task", "spawnFn(lose)", 0],
+])("a tell that %s in the main thread has lost delays no later stop or exit: %s, grace %i", async (_, call, grace) => {
 	const app = `globalThis[Symbol.for("skein.ownThread")] = true;
 const { createRuntime } = await import("skein");
-const { Loser } = await import("./tasks.js");
-for (const [method, grace] of [["lose", 500], ["thread", 10_000]]) {
+const { Loser, lose } = await import("./tasks.js");
+for (const [use, grace] of [[(at) => at.${call}, ${grace}], [(at) => at.spawnActor(Loser).thread(), 10_000]]) {
 	const runtime = await createRuntime();
-	await runtime.place().spawnActor(Loser)[method]();
+	await use(runtime.place());
 	await runtime.shutdown({ grace });
 	console.log(runtime.metrics().deadLetters, runtime.hasLostData);
 }`;
 	using project = userProject({ "tasks.js": LOSER, "app.js": app });
 	const { stdout, stderr } = await project.node("app.js");
 	expect(stdout, stderr).toBe("1 false\n0 false\n");
+	expect(stderr.split("1 of its tasks' tells")[1]).not.toContain("did not finish");
 });

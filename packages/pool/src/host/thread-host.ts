@@ -82,9 +82,13 @@ export function createOwnThread<L extends HostedChannel>(
 	const channel = owner.createChannel();
 	const { port } = channel.ends;
 	const localValues = new LocalValues();
+	let onClosed: (() => void) | undefined;
 	openHere!({ ...opening, ...channel.ends, isOwnThread: true, localValues }).then(
-		// A call without an outcome keeps the process alive. This port must not.
-		() => port.unref(),
+		(close) => {
+			onClosed = close;
+			// A call without an outcome keeps the process alive. This port must not.
+			port.unref();
+		},
 		(cause: Error) => {
 			owner.onClosed(channel, cause);
 			owner.onFailed(cause);
@@ -95,6 +99,7 @@ export function createOwnThread<L extends HostedChannel>(
 		retire: (_channel, kill) => kill(),
 		async close() {
 			port.close();
+			onClosed?.();
 			if (!localValues.isEmpty) await localValues.end();
 		},
 	};

@@ -55,7 +55,7 @@ const isOwnThread = (): boolean => findGlobalFlag("skein.ownThread") === true;
 /** This is imported only when it is needed, because most programs use threads. */
 const openHere: NonNullable<ThreadHostOptions["openHere"]> = async (opening) => {
 	const module = await import(new URL("../thread/open-main-channel.js", import.meta.url).href);
-	module.openMainChannel(opening);
+	return module.openMainChannel(opening);
 };
 
 function loader(isWanted: boolean): { loader: string; loaderActive: boolean } {

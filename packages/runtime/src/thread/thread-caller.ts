@@ -97,6 +97,11 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		this.#messages = new DirectMessages({ ...host, node, encode, relay, rings });
 	}
 
+	/** No reply comes any more, so the pending calls must not keep the process alive. A worker thread is terminated instead. */
+	close(): void {
+		this.#pending.close();
+	}
+
 	start(call: OutgoingCall, args: readonly unknown[], time?: number): void {
 		this.#sequence += 1;
 		call.sequence = this.#sequence;
