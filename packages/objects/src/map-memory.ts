@@ -53,7 +53,7 @@ export function mapAsShared(
 
 /** A view whose writes go to the file. */
 export interface WritableView extends SharedView {
-	/** Fills it with zeros. This takes a quarter of the time of writing zeros to the file. */
+	/** Fills it with zeros. This is at least twice as fast as writing zeros to the file. */
 	clear(): void;
 	/** Makes it copy-on-write. Returns false if the kernel refuses. */
 	makePrivate(): boolean;
