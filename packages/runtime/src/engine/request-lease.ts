@@ -36,8 +36,9 @@ export async function requestLease(options: SplitLeaseOptions, claim: LeaseClaim
 		const life = TTL_FACTOR * detectionMs;
 		// All records of a bucket have the same time to live.
 		const buckets = new Kvm(jetstream(connection, { timeout }));
+		// While another node creates the bucket, NATS 2.9 already reports it, but ignores direct reads and refuses writes.
 		const bucket = await createShared(connection, (size) =>
-			buckets.create(`skein-split-${life}`, { ttl: life, ...size }),
+			buckets.create(`skein-split-${life}`, { ttl: life, allow_direct: false, ...size }),
 		);
 		return claim !== undefined && (await takeLease(storeIn(bucket, keyOf(clusterName)), claim));
 	} finally {
@@ -63,6 +64,6 @@ const storeIn = (bucket: KV, key: string): LeaseStore => ({
 	async write(members, revision) {
 		const record = JSON.stringify({ version: VERSION, members });
 		const write = () => (revision === 0 ? bucket.create(key, record) : bucket.update(key, record, revision));
-		return (await unlessOtherWrote(write)) !== undefined;
+		return (await unlessOtherWrote(write, { mayBeNew: true })) !== undefined;
 	},
 });

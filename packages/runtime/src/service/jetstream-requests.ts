@@ -11,15 +11,19 @@ const UNDECIDED = 10_164;
 const MAX_RETRIES = 11;
 const delayOf = (retry: number): number => backoff(retry, 2, 2_048);
 
-/** Makes a write that expects a revision. Undefined if another record was stored in the meantime. */
-export async function unlessOtherWrote<T>(write: () => Promise<T>): Promise<T | undefined> {
+/**
+ * Makes a write that expects a revision. Undefined if another record was stored in the meantime.
+ * @param options `mayBeNew`: the stream may not listen yet, so a write that nobody has received is retried, too
+ */
+export async function unlessOtherWrote<T>(write: () => Promise<T>, { mayBeNew = false } = {}): Promise<T | undefined> {
 	for (let retry = 0; ; retry += 1) {
 		try {
 			return await write();
 		} catch (error) {
 			if (hasCode(error, WRONG_REVISION)) return undefined;
+			const isEarly = mayBeNew && error instanceof Error && error.name === "JetStreamNotEnabled";
 			// The earlier write may still fail, or be the one that this write follows.
-			if (!hasCode(error, UNDECIDED) || retry === MAX_RETRIES) throw error;
+			if (!(isEarly || hasCode(error, UNDECIDED)) || retry === MAX_RETRIES) throw error;
 		}
 		await wait(realClock, delayOf(retry));
 	}
