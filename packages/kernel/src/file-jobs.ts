@@ -3,7 +3,7 @@
  * `process.getActiveResourcesInfo()` leaves out. It also counts the reads of `openAsBlob`, which Node goes on listing after their end.
  */
 import { platform } from "./platform.js";
-import { realClock } from "./real-world.js";
+import { realNow } from "./real-world.js";
 
 /** A job that the permission model refuses never calls back. The rest of a large file takes requests that Node lists. */
 const MAX_JOB_MS = 10_000;
@@ -25,7 +25,7 @@ export function watchFileJobs(): FileJobs {
 		trackPromises: false,
 		init(id, type, _trigger, resource) {
 			if (type === "FSREQCALLBACK")
-				(resource.constructor.name.endsWith("Job") ? jobs : others).set(id, realClock.now());
+				(resource.constructor.name.endsWith("Job") ? jobs : others).set(id, realNow());
 		},
 		before(id) {
 			if (jobs.delete(id) || others.size === 0 || others.delete(id)) return;
@@ -36,7 +36,7 @@ export function watchFileJobs(): FileJobs {
 	return {
 		get isBusy() {
 			for (const requests of [jobs, others])
-				for (const [id, since] of requests) if (realClock.now() - since > MAX_JOB_MS) requests.delete(id);
+				for (const [id, since] of requests) if (realNow() - since > MAX_JOB_MS) requests.delete(id);
 			return jobs.size + others.size > 0;
 		},
 		stop: () => void hook.disable(),

@@ -7,13 +7,15 @@ import type { Clock, Random, Timer } from "./contract/clock.js";
  * timers are in use.
  */
 const { setTimeout, clearTimeout } = globalThis;
-const now = performance.now.bind(performance);
+
+/** Like `realClock.now`, but a simulation does not replace it. */
+export const realNow: () => number = performance.now.bind(performance);
 
 /** The longest delay of a Node.js timer, about 24.8 days. With a longer one, it fires at once. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export const realClock: Clock = {
-	now,
+	now: realNow,
 	schedule(milliseconds, callback) {
 		if (milliseconds > MAX_TIMER_MS) return scheduleInParts(milliseconds, callback);
 		// Node.js warns of a negative delay, which a deadline that has passed gives.
