@@ -82,16 +82,16 @@ export function createOwnThread<L extends HostedChannel>(
 	const channel = owner.createChannel();
 	const { port } = channel.ends;
 	const localValues = new LocalValues();
-	let onClosed: (() => void) | undefined;
-	openHere!({ ...opening, ...channel.ends, isOwnThread: true, localValues }).then(
+	const opened = openHere!({ ...opening, ...channel.ends, isOwnThread: true, localValues }).then(
 		(close) => {
-			onClosed = close;
 			// A call without an outcome keeps the process alive. This port must not.
 			port.unref();
+			return close;
 		},
 		(cause: Error) => {
 			owner.onClosed(channel, cause);
 			owner.onFailed(cause);
+			return undefined;
 		},
 	);
 	return {
@@ -99,7 +99,8 @@ export function createOwnThread<L extends HostedChannel>(
 		retire: (_channel, kill) => kill(),
 		async close() {
 			port.close();
-			onClosed?.();
+			// The channel may still be opening.
+			void opened.then((close) => close?.());
 			if (!localValues.isEmpty) await localValues.end();
 		},
 	};
