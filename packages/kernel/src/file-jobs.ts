@@ -24,8 +24,7 @@ export function watchFileJobs(): FileJobs {
 	const hook = createHook({
 		trackPromises: false,
 		init(id, type, _trigger, resource) {
-			if (type === "FSREQCALLBACK")
-				(resource.constructor.name.endsWith("Job") ? jobs : others).set(id, realNow());
+			if (type === "FSREQCALLBACK") (resource.constructor.name.endsWith("Job") ? jobs : others).set(id, realNow());
 		},
 		before(id) {
 			if (jobs.delete(id) || others.size === 0 || others.delete(id)) return;

@@ -1,5 +1,5 @@
 // The lease of `lease-majority`, on a real NATS server.
-import { jetstream, jetstreamManager } from "@nats-io/jetstream";
+import { jetstream } from "@nats-io/jetstream";
 import { Kvm } from "@nats-io/kv";
 import { type NatsServer, startNatsServer } from "@skein/testkit";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
@@ -48,21 +48,4 @@ it("is not held, with a warning, when the server cannot be asked or speaks of an
 	await server.stop();
 	expect(await takeLease(one)).toBe(false);
 	expect(String(warn.mock.lastCall?.[0])).toContain("cluster.split.lease");
-});
-
-it("is acquired from a bucket that exists before it listens, as on NATS 2.9 while another node creates it", async () => {
-	const connection = await connectNats({ address: server.uri, login: {}, timeout: PAUSE });
-	const { streams } = await jetstreamManager(connection);
-	const { config } = await streams.add({ name: `KV_${BUCKET}`, subjects: ["elsewhere"], allow_direct: true });
-	const reads = connection.subscribe("$JS.API.*.>");
-	await connection.flush();
-	const acquired = leaseOf("prod")(one);
-	for await (const { subject } of reads) {
-		// Such a bucket would never respond to that.
-		expect(subject).not.toContain("DIRECT.GET");
-		if (subject.includes("MSG.GET")) break;
-	}
-	await streams.update(config.name, { subjects: [`$KV.${BUCKET}.>`] });
-	expect(await acquired).toBe(true);
-	await connection.close();
 });

@@ -3,7 +3,7 @@ import { JetStreamApiError, jetstream } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
 import type { NatsConnection } from "@nats-io/transport-node";
 import { realClock, SkeinError, type StateStore, wait } from "@skein/kernel";
-import { connectNats, replicated, unlessOtherWrote } from "@skein/runtime/seam";
+import { connectNats, replicated, unlessOtherWrote, untilListening } from "@skein/runtime/seam";
 import { markAsFull, markAsOutage } from "./error-marks.js";
 
 const BUCKET = "skein-state";
@@ -123,13 +123,15 @@ class NatsStore implements StateStore {
 }
 
 /** A bucket that exists keeps the number of replicas that it has. */
-function openBucket(connection: NatsConnection): Promise<KV> {
-	const buckets = new Kvm(jetstream(connection));
+async function openBucket(connection: NatsConnection): Promise<KV> {
+	const client = jetstream(connection);
 	// In a cluster any replica serves a direct request, also one that lacks the last write. The leader has all of them.
 	const reading = connection.info?.cluster === undefined ? {} : { allow_direct: false };
-	return replicated(connection, (replicas, size) =>
-		buckets.create(BUCKET, { history: 1, replicas, ...size, ...reading }),
+	const bucket = await replicated(connection, (replicas, size) =>
+		new Kvm(client).create(BUCKET, { history: 1, replicas, ...size, ...reading }),
 	);
+	await untilListening(connection, client, `$KV.${BUCKET}.probe`);
+	return bucket;
 }
 
 /** The code for the limit of a bucket also stands for other failures. */

@@ -15,7 +15,7 @@ import {
 import { type ObjectStore, Objm } from "@nats-io/obj";
 import { headers, type NatsConnection } from "@nats-io/transport-node";
 import { type Clock, SkeinError } from "@skein/kernel";
-import { replicated, unlessOtherWrote } from "@skein/runtime/seam";
+import { replicated, unlessOtherWrote, untilListening } from "@skein/runtime/seam";
 import { rankHeader } from "../run-records.js";
 import {
 	AWAITS,
@@ -225,7 +225,9 @@ export class RunQueue {
 
 	async putValue(kind: ValueKind, name: string, value: Uint8Array): Promise<void> {
 		try {
-			await (await this.#values(kind)).putBlob({ name }, value);
+			const values = await this.#values(kind);
+			await untilListening(this.connection, this.#client, `$O.skein-${kind}.M.probe`);
+			await values.putBlob({ name }, value);
 		} catch (error) {
 			throw error instanceof JetStreamApiError ? notStored(error) : error;
 		}

@@ -7,7 +7,7 @@ import { type KV, Kvm } from "@nats-io/kv";
 import { type LeaseClaim, type LeaseStore, takeLease } from "@skein/cluster";
 import type { NatsOptions } from "@skein/transport-nats";
 import { connectNats } from "../service/connect-nats.js";
-import { createShared, unlessOtherWrote } from "../service/jetstream-requests.js";
+import { createShared, unlessOtherWrote, untilListening } from "../service/jetstream-requests.js";
 
 export interface SplitLeaseOptions {
 	/** The address of the server, `nats://host:port`. */
@@ -35,11 +35,10 @@ export async function requestLease(options: SplitLeaseOptions, claim: LeaseClaim
 	try {
 		const life = TTL_FACTOR * detectionMs;
 		// All records of a bucket have the same time to live.
-		const buckets = new Kvm(jetstream(connection, { timeout }));
-		// While another node creates the bucket, NATS 2.9 already reports it, but ignores direct reads and refuses writes.
-		const bucket = await createShared(connection, (size) =>
-			buckets.create(`skein-split-${life}`, { ttl: life, allow_direct: false, ...size }),
-		);
+		const name = `skein-split-${life}`;
+		const client = jetstream(connection, { timeout });
+		const bucket = await createShared(connection, (size) => new Kvm(client).create(name, { ttl: life, ...size }));
+		await untilListening(connection, client, `$KV.${name}.probe`);
 		return claim !== undefined && (await takeLease(storeIn(bucket, keyOf(clusterName)), claim));
 	} finally {
 		await connection.close();
@@ -64,6 +63,6 @@ const storeIn = (bucket: KV, key: string): LeaseStore => ({
 	async write(members, revision) {
 		const record = JSON.stringify({ version: VERSION, members });
 		const write = () => (revision === 0 ? bucket.create(key, record) : bucket.update(key, record, revision));
-		return (await unlessOtherWrote(write, { mayBeNew: true })) !== undefined;
+		return (await unlessOtherWrote(write)) !== undefined;
 	},
 });

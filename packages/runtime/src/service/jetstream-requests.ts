@@ -1,4 +1,5 @@
 /** JetStream requests that other clients may make at the same time: a write that expects a revision, and the creation of a stream. */
+import type { JetStreamClient } from "@nats-io/jetstream";
 import type { NatsConnection } from "@nats-io/transport-node";
 import { backoff, type Clock, realClock, wait, warnOnce } from "@skein/kernel";
 
@@ -11,19 +12,15 @@ const UNDECIDED = 10_164;
 const MAX_RETRIES = 11;
 const delayOf = (retry: number): number => backoff(retry, 2, 2_048);
 
-/**
- * Makes a write that expects a revision. Undefined if another record was stored in the meantime.
- * @param options `mayBeNew`: the stream may not listen yet, so a write that nobody has received is retried, too
- */
-export async function unlessOtherWrote<T>(write: () => Promise<T>, { mayBeNew = false } = {}): Promise<T | undefined> {
+/** Makes a write that expects a revision. Undefined if another record was stored in the meantime. */
+export async function unlessOtherWrote<T>(write: () => Promise<T>): Promise<T | undefined> {
 	for (let retry = 0; ; retry += 1) {
 		try {
 			return await write();
 		} catch (error) {
 			if (hasCode(error, WRONG_REVISION)) return undefined;
-			const isEarly = mayBeNew && error instanceof Error && error.name === "JetStreamNotEnabled";
 			// The earlier write may still fail, or be the one that this write follows.
-			if (!(isEarly || hasCode(error, UNDECIDED)) || retry === MAX_RETRIES) throw error;
+			if (!hasCode(error, UNDECIDED) || retry === MAX_RETRIES) throw error;
 		}
 		await wait(realClock, delayOf(retry));
 	}
@@ -55,6 +52,26 @@ export async function createShared<T>(
 		if (!hasCode(error, SIZE_REQUIRED)) throw error;
 		return createWith({ max_bytes: await chooseSize(connection, copies) });
 	}
+}
+
+/**
+ * While another client creates a stream, NATS 2.9 already reports it, but ignores direct reads and refuses writes. This waits for
+ * that to end. Other failures are left to the caller's own requests.
+ * @param subject any of the stream. Nothing is stored there
+ */
+export async function untilListening(
+	{ info }: NatsConnection,
+	client: JetStreamClient,
+	subject: string,
+): Promise<void> {
+	// A cluster does not report a stream while it is being created.
+	if (info?.cluster !== undefined) return;
+	const isListening = (): Promise<boolean> =>
+		client.publish(subject, "", { expect: { streamName: "none" } }).then(
+			() => true,
+			(error: Error) => error.name !== "JetStreamNotEnabled",
+		);
+	for (let retry = 0; retry < MAX_RETRIES && !(await isListening()); retry += 1) await wait(realClock, delayOf(retry));
 }
 
 /** The server reserves the whole size of each stream, and Skein needs up to 16. */
