@@ -6,7 +6,7 @@
  * H2  a huge page of a file is mapped as one only if its address and its position in the file are multiples of its size.
  */
 import { writeSync } from "node:fs";
-import { findSystemCalls, lazySystemCalls, MADV_COLLAPSE, MADV_HUGEPAGE } from "@skein/kernel";
+import { findSystemCalls, MADV_COLLAPSE, MADV_HUGEPAGE } from "@skein/kernel";
 
 /** Bytes in memory that the threads of a process share. */
 export interface SharedView {
@@ -53,14 +53,9 @@ export function mapAsShared(
 
 /** A view whose writes go to the file. */
 export interface WritableView extends SharedView {
-	/** Fills it with zeros. This is at least twice as fast as writing zeros to the file. */
-	clear(): void;
 	/** Makes it copy-on-write. Returns false if the kernel refuses. */
 	makePrivate(): boolean;
 }
-
-/** V8 fills shared memory one element at a time. */
-const findMemset = lazySystemCalls((system) => system.declare("void memset(intptr_t, int, size_t)"));
 
 /** Like `mapAsShared`. The file must stay open until `makePrivate` was called. */
 export function mapForWriting(
@@ -72,12 +67,11 @@ export function mapForWriting(
 	const view = mapAsShared(file, from, byteLength, reserve);
 	if (view === undefined) return undefined;
 	const { addressOf, mmap } = findSystemCalls()!;
-	const at = addressOf(view.memory) + view.start;
 	const remap = (flags: number): boolean =>
-		mmap(at, byteLength, PROT_READ_WRITE, flags | MAP_FIXED, file, from) !== MAP_FAILED;
+		mmap(addressOf(view.memory) + view.start, byteLength, PROT_READ_WRITE, flags | MAP_FIXED, file, from) !==
+		MAP_FAILED;
 	// The ends of the array have small pages, and a fault for each of them costs more than to map all at once.
-	if (!remap(MAP_SHARED | MAP_POPULATE)) return undefined;
-	return { ...view, clear: () => findMemset()!(at, 0, byteLength), makePrivate: () => remap(MAP_PRIVATE_NORESERVE) };
+	return remap(MAP_SHARED | MAP_POPULATE) ? { ...view, makePrivate: () => remap(MAP_PRIVATE_NORESERVE) } : undefined;
 }
 
 /** Gives huge pages to the part of a file in memory that was added after its first `before` bytes. */

@@ -38,7 +38,7 @@ const NAME = "skein";
 export const DATA_OFFSET = 65_536;
 /** How many files a thread caches for reuse, and for how long. */
 export const MAX_SPARE_FILES = 6;
-const SPARE_TIMEOUT_MS = 5_000;
+export const SPARE_TIMEOUT_MS = 5_000;
 /** Where a file has its id a second time, if a task wrote it through `currentTask().output`. */
 const OUTPUT_MARK_OFFSET = 64;
 const MFD_CLOEXEC = 1;
@@ -129,6 +129,12 @@ export class OpenMemoryFile {
 		});
 		if (opened === undefined) return undefined;
 		return new OpenMemoryFile({ process: process.pid, file: opened, id, byteLength });
+	}
+
+	/** Returns the file with another size, in place of this object. Nobody else may know of it yet. */
+	resized(byteLength: number): OpenMemoryFile {
+		this.#release();
+		return OpenMemoryFile.#prepare(this.place.file, this.place.id, byteLength);
 	}
 
 	markAsOutput(): void {

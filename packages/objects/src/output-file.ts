@@ -17,6 +17,7 @@ import { collectEventually } from "./collect-garbage.js";
 import { mapForWriting, type WritableView } from "./map-memory.js";
 import { DATA_OFFSET, MAX_SPARE_FILES, type MemoryFile, MIN_FILE_BYTES, OpenMemoryFile } from "./memory-file.js";
 import type { Packing } from "./pack-value.js";
+import { takeZeroedFile } from "./zeroed-files.js";
 
 /** A multiple of the page size of every system. */
 const PAGE_BYTES = 65_536;
@@ -33,17 +34,12 @@ export function lendOutputFile(byteLength: number, tenant?: string): OutputMemor
 	let file: OpenMemoryFile | undefined;
 	let writer: number | undefined;
 	try {
-		const size = ARRAY_START + mapped;
-		if (tenant !== undefined) file = OpenMemoryFile.reuse(size, tenant);
-		const dirty = file === undefined ? OpenMemoryFile.reuse(size) : undefined;
-		file ??= dirty ?? OpenMemoryFile.createNew(size);
+		if (tenant !== undefined) file = OpenMemoryFile.reuse(ARRAY_START + mapped, tenant);
+		file ??= takeZeroedFile(ARRAY_START + mapped);
 		if (file === undefined) return undefined;
-		// Readers also map what precedes the array (U1).
-		dirty?.write(new Uint8Array(ARRAY_START), 0);
 		// A lease does not notice mappings of its own descriptor (U3).
 		writer = openSync(`/proc/self/fd/${file.place.file}`, "r+");
 		const view = mapForWriting(writer, DATA_OFFSET + ARRAY_START, mapped, reserveCallView("written"));
-		if (dirty !== undefined) view?.clear();
 		if (view !== undefined) return new OutputFile(file, writer, view, tenant);
 	} catch {
 		// The process has reached a limit for files, which ordinary memory does not have.

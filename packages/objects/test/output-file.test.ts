@@ -4,6 +4,7 @@ import { expect, it, vi } from "vitest";
 import { DATA_OFFSET, OpenMemoryFile } from "../src/memory-file.js";
 import { lendOutputFile, storeAroundOutput } from "../src/output-file.js";
 import { encodeToPack, unpackValue } from "../src/pack-value.js";
+import { takeZeroedFile } from "../src/zeroed-files.js";
 
 const SIZE = 1_100_001;
 
@@ -15,15 +16,23 @@ function lend(byte: number) {
 
 const ends = (array: Uint8Array): unknown[] => [array[0], array.at(-1), array.length];
 
-it.each([SIZE, 3 * SIZE])("a used file has only zeros, also around an array of %i bytes", (size) => {
-	const used = OpenMemoryFile.createNew(2 * SIZE)!;
-	used.write(new Uint8Array(2 * SIZE).fill(9), 0);
-	used.rest(1);
-	const memory = lendOutputFile(size)!;
-	const bytes = readFileSync(`/proc/self/fd/${used.place.file}`).subarray(DATA_OFFSET);
-	memory.release();
-	expect(bytes.length).toBeGreaterThan(size);
-	expect(bytes.findIndex((byte) => byte !== 0)).toBe(-1);
+it("a used file has only zeros, whether it was cleared ahead or on demand", async () => {
+	const used = Array.from({ length: 4 }, () => OpenMemoryFile.createNew(2 * SIZE)!);
+	for (const file of used) {
+		file.write(new Uint8Array(2 * SIZE).fill(9), 0);
+		file.rest();
+	}
+	const resized = vi.spyOn(OpenMemoryFile.prototype, "resized");
+	const isZero: boolean[] = [];
+	const take = (size: number): number => {
+		const file = takeZeroedFile(size)!;
+		isZero.push(readFileSync(`/proc/self/fd/${file.place.file}`).subarray(DATA_OFFSET).equals(Buffer.alloc(size)));
+		file.close();
+		return resized.mock.calls.length;
+	};
+	take(SIZE);
+	await expect.poll(() => take(3 * SIZE), { timeout: 60_000 }).toBeGreaterThan(0);
+	expect(isZero).not.toContain(false);
 });
 
 it("a result is stored around its array, which cannot change it afterwards", () => {
