@@ -157,8 +157,7 @@ export class HomeInstances {
 
 	/** Resolves with true if the threads have nothing to do for actors that `spawnActor` created. */
 	async isIdle(): Promise<boolean> {
-		for (const session of this.#sessions.values()) if (!(await session.isIdle())) return false;
-		return true;
+		return (await Promise.all([...this.#sessions.values()].map((session) => session.isIdle()))).every(Boolean);
 	}
 
 	findSession(id: string): Session | undefined {

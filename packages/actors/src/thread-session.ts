@@ -2,8 +2,7 @@
  * The thread's side of a session: hosts the actors of one home in one thread. It reports their exits to the home, and stops them when the
  * home is gone.
  */
-import { isMainThread } from "node:worker_threads";
-import { type FileJobs, isSkeinError, nextTurn, watchFileJobs } from "@skein/kernel";
+import { isSkeinError, wait } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import {
 	type ActorEnd,
@@ -15,6 +14,7 @@ import {
 	type VacateResult,
 } from "./actor-call.js";
 import type { ActorCell, CellOwner, NextCell } from "./actor-cell.js";
+import { BackgroundWork } from "./background-work.js";
 import { logCrash, sendableEnd, warnOfUnsavedIdle } from "./cell-errors.js";
 import { cellsOn } from "./describe-cells.js";
 import { recordEnd } from "./identity/early-crashes.js";
@@ -25,9 +25,6 @@ import { findTellsLeft, reportSentTells } from "./identity/sent-tells.js";
 import { ARRIVAL_TIMEOUT_MS } from "./identity/tell-reports.js";
 import { BatchedStarts } from "./make-batches.js";
 import { flushTells } from "./pending-tells.js";
-
-/** Starts with the first actor from `spawnActor` in a worker thread, because it slows down callbacks a little. */
-let fileJobs: FileJobs | undefined;
 
 export class ThreadSession implements CellOwner {
 	readonly home: string;
@@ -40,6 +37,7 @@ export class ThreadSession implements CellOwner {
 	readonly #all: Map<string, ActorCell>;
 	readonly #cells = new Set<ActorCell>();
 	readonly #task: RunningTask;
+	readonly #background: BackgroundWork;
 	#exits: SentExit[] = [];
 	#wake: () => void = () => undefined;
 	#isLeaving = false;
@@ -57,12 +55,12 @@ export class ThreadSession implements CellOwner {
 		this.key = key;
 		this.#all = cellsOn(task);
 		this.#task = task;
+		this.#background = new BackgroundWork(task.clock);
 	}
 
 	add(cell: ActorCell): void {
 		this.#all.set(cell.id, cell);
 		this.#cells.add(cell);
-		if (fileJobs === undefined && !isMainThread && identityOf(cell.id) === undefined) fileJobs = watchFileJobs();
 	}
 
 	ended(cell: ActorCell, end: ActorEnd | undefined, next?: NextCell): void {
@@ -130,18 +128,15 @@ export class ThreadSession implements CellOwner {
 	}
 
 	/**
-	 * True if no actor from `spawnActor` has a message or a timer, and nothing in this thread would keep a program alive, such as a
-	 * server. The thread itself has only ports.
+	 * True if no actor from `spawnActor` has a message or a timer, and nothing in this thread would keep a program alive, such as a server.
 	 */
 	async isIdle(): Promise<boolean> {
 		// A method that has just returned may have left work in `process.nextTick`, as `server.listen` does.
-		await new Promise<void>((resolve) => nextTurn(resolve));
+		await wait(this.#task.clock, 0);
 		for (const cell of this.#cells) {
 			if (identityOf(cell.id) === undefined && (!cell.isIdle || cell.timers > 0)) return false;
 		}
-		// Node lists the request of a blob's read for ever, because it keeps that for the next read.
-		const isPassive = (kind: string): boolean => kind === "MessagePort" || kind === "FileHandleReadWrap";
-		return fileJobs?.isBusy !== true && process.getActiveResourcesInfo().every(isPassive);
+		return !this.#background.isPending();
 	}
 
 	/** @param id undefined means all actors */
@@ -181,6 +176,7 @@ export class ThreadSession implements CellOwner {
 			await evacuation.run(ids, { concurrency }, onIdleMoved);
 			return { states: evacuation.lost, reason: evacuation.reason };
 		}
+		this.#background.warnIfCutOff();
 		const cells = [...this.#cells];
 		const isStopped = (cell: ActorCell): boolean =>
 			mode !== "short" || (cell.isIdle && !(this.#evacuation !== undefined && mayHaveStates(cell)));

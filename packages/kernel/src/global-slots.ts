@@ -26,6 +26,7 @@ type StateKey =
 	| "skein.sendable-modules"
 	// pool
 	| "skein.current-task"
+	| "skein.nested-workers"
 	| "skein.valueHolders"
 	// runtime
 	| "skein.extensions"

@@ -16,6 +16,7 @@ export {
 	currentTask,
 	despiteAbort,
 	findCurrentTask,
+	findLoopActivity,
 	type OutputMemory,
 	provideOutputMemory,
 	provideResultKeeper,

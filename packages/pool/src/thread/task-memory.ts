@@ -164,7 +164,7 @@ let reads = 0;
 const readsFiles = (): boolean =>
 	reads > 0 || process.getActiveResourcesInfo().some((name) => name.startsWith("FSReq"));
 
-/** Called before modules are loaded. The async hook of `watchFileJobs` would slow down every callback of the thread. */
+/** Called before modules are loaded. An async hook would slow down every callback of the thread. */
 export function countReads(): void {
 	const fs = process.getBuiltinModule("node:fs");
 	const count = (change: number): void => {

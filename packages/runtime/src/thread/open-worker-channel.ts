@@ -11,6 +11,7 @@ import {
 	serveChannel,
 	TellCounter,
 	threadValues,
+	trackWorkers,
 } from "@skein/pool/thread";
 import { adoptBarFlag } from "../map/progress-flag.js";
 import { setThreadSpawner } from "../spawn.js";
@@ -38,5 +39,6 @@ export function openWorkerChannel(opening: ChannelOpening): number {
 	spawner.configure(opening.functions);
 	setThreadSpawner(spawner);
 	outliveErrors();
+	trackWorkers();
 	return threadId;
 }

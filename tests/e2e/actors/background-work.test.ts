@@ -1,0 +1,73 @@
+// Tests that the work which a spawned actor has left in its thread keeps the program running, and that idle resources do not.
+import { expect, it } from "vitest";
+import { userProject } from "../../support/user-project.js";
+
+const ROLLDOWN = JSON.stringify(import.meta.resolve("rolldown"));
+
+/** Runs a program whose actor starts `body` without awaiting it. Returns what the body and the disposer have noted, too. */
+async function runInBackground(body: string, ...flags: string[]) {
+	using project = userProject({
+		"app.js": `import { scrypt } from "node:crypto";
+import { appendFileSync, openAsBlob } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { promisify } from "node:util";
+import { Worker } from "node:worker_threads";
+import { gzip } from "node:zlib";
+import { actor, spawnActor } from "skein";
+const note = (line) => appendFileSync("notes.txt", line + "\\n");
+async function repeat(step) {
+	for (const end = Date.now() + 1_500; Date.now() < end; ) await step();
+	note("done");
+}
+export class Busy {
+	start() {
+		void (async () => { ${body} })();
+	}
+	[Symbol.dispose]() {
+		note("disposed");
+	}
+}
+actor(Busy);
+await spawnActor(Busy).start();`,
+	});
+	const { code, stderr } = await project.node(...flags, "--import", "skein/register", "app.js");
+	return { code, stderr, notes: project.lines("notes.txt") };
+}
+
+const IDLE_WORKER = 'new Worker("setInterval(() => {}, 1000)", { eval: true }).on("message", note);';
+
+it.each([
+	["reads files", 'await repeat(() => readFile("app.js"))'],
+	["reads the blob of a file", 'const blob = await openAsBlob("app.js"); await repeat(() => blob.text())'],
+	["compresses", "await repeat(() => promisify(gzip)(Buffer.alloc(1e6)))"],
+	["derives keys", 'await repeat(() => promisify(scrypt)("password", "salt", 64))'],
+	["reads files beside a worker of its own", `${IDLE_WORKER} await repeat(() => readFile("app.js"))`],
+])("a program runs as long as its actor %s outside of a method", async (_, body) => {
+	expect(await runInBackground(body)).toEqual({ code: 0, stderr: "", notes: ["done", "disposed"] });
+});
+
+it.each([
+	["a worker", IDLE_WORKER],
+	["ports", 'new MessageChannel().port1.on("message", note); new BroadcastChannel("news").onmessage = note'],
+])("a program ends although its actor listens to %s", async (_, body) => {
+	expect(await runInBackground(body, "--pending-deprecation")).toEqual({ code: 0, stderr: "", notes: ["disposed"] });
+});
+
+/** Native code waits for the hook of a plugin. */
+const bundle = (load: string): string => `const { rolldown } = await import(${ROLLDOWN});
+const build = await rolldown({ input: "entry", plugins: [{ resolveId: (id) => id, load: ${load} }] });
+await build.generate();
+note("done");`;
+
+it("a program runs while a native addon waits for a result", async () => {
+	const load = '() => new Promise((resolve) => setTimeout(resolve, 1_500, "export {}").unref())';
+	expect(await runInBackground(bundle(load))).toEqual({ code: 0, stderr: "", notes: ["done", "disposed"] });
+});
+
+it("a program ends with a warning if a native addon holds the thread of its actor for good", async () => {
+	expect(await runInBackground(bundle("() => (globalThis.never = new Promise(() => {}))"))).toEqual({
+		code: 0,
+		stderr: expect.stringContaining("a native addon has kept the thread of an actor alive for 10000 ms"),
+		notes: ["disposed"],
+	});
+});
