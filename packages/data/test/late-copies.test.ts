@@ -1,7 +1,7 @@
 // Lets a copy of a superseded job end in a bucket after the renames of the job that has taken over (W7).
 import { Readable } from "node:stream";
 import { serveMemoryBucket } from "@skein/testkit";
-import { afterEach, expect, it, onTestFinished, vi } from "vitest";
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { writeRows } from "../src/formats/write-rows.js";
 import type { Job } from "../src/job/job.js";
 import { OutputDirectory } from "../src/job/output-directory.js";
@@ -14,6 +14,11 @@ const limits = { running: () => 1, signal };
 const job = { signal, limits, summaryLimits: limits, own: (work: unknown) => work } as unknown as Job;
 const sink = { format: "lines", options: {} } as const;
 
+// This store lists no uploads, so each later job warns.
+beforeEach(() => {
+	const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	return () => warn.mockRestore();
+});
 afterEach(() => vi.unstubAllEnvs());
 
 /** Writes one part with this row, up to the commit. Jobs with the same `id` continue each other. */
@@ -69,10 +74,9 @@ it("the earlier job marks the directory if it has overwritten a part of finished
 	const { land, endEarlierJob, output } = await holdCopy();
 	await (await prepare("later")).writer.commit();
 	land();
-	using warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
 	await endEarlierJob();
 	expect(output()).toEqual({ part: undefined, isMarked: true });
-	expect(warnings.mock.calls.join()).toMatch(/part-000000\.txt.*run that job again/);
+	expect(vi.mocked(process.emitWarning).mock.calls.join()).toMatch(/part-000000\.txt.*run that job again/);
 });
 
 it("the output stays complete if the copy came in time, even with the same rows", async () => {

@@ -25,6 +25,7 @@ export { lastingVersion } from "./source/spool-file.js";
 export { followGlobalAgent } from "./source/web-request.js";
 export { abortUploads } from "./store/abort-uploads.js";
 export { findWriteId } from "./store/find-write-id.js";
+export { UploadAborter } from "./store/upload-aborter.js";
 export { type CopyFilesOptions, type CopyProgress, copyFiles, MAX_NAMED_FAILURES } from "./write/copy-files.js";
 export { type RemoveFileOptions, removeFile } from "./write/remove-file.js";
 export { renameFile } from "./write/rename-file.js";

@@ -12,6 +12,7 @@ import {
 	removeDrafts,
 	removeFile,
 	renameFile,
+	UploadAborter,
 	writeFile,
 } from "@skein/files";
 import { findPathProblem, isSkeinError, SkeinError, type Timer } from "@skein/kernel";
@@ -43,6 +44,7 @@ export class OutputDirectory {
 	readonly #job: Job;
 	readonly #claim = CLAIM_PREFIX + this.id;
 	readonly #givenUp = new AbortController();
+	readonly #aborter = new UploadAborter(() => this.requireClaim());
 	/** In a bucket, the write ids of the parts that this job has begun to rename, by their new names. */
 	readonly #copies = new Map<string, string>();
 	/** The claims of other jobs in the first listing. */
@@ -185,8 +187,8 @@ export class OutputDirectory {
 				const isAbortable = PART.test(to) && isInBucket(this.address);
 				const id = isAbortable ? await this.#findWriteId(from) : undefined;
 				if (id !== undefined) this.#copies.set(to, id);
-				const abortGuard = isAbortable ? () => this.requireClaim() : undefined;
-				await this.#request((options) => renameFile(this.address, [from, to], { ...options, abortGuard }));
+				const aborter = isAbortable ? this.#aborter : undefined;
+				await this.#request((options) => renameFile(this.address, [from, to], { ...options, aborter }));
 			});
 		} catch (error) {
 			if (isSkeinError(error, "SKEIN_FILES_MISSING")) await this.requireClaim();
@@ -199,7 +201,17 @@ export class OutputDirectory {
 	async abortCopies(parts: Iterable<string>): Promise<void> {
 		if (!isInBucket(this.address)) return;
 		await forEachConcurrently([...new Set(parts)], CONCURRENCY, (name) =>
-			this.#request((options) => abortUploads(this.address + name, () => this.requireClaim(), options)),
+			this.#request((options) => abortUploads(this.address + name, this.#aborter, options)),
+		);
+	}
+
+	/** W8. A job that has finished has no copy in flight, and leaves neither its claim nor the marker. */
+	warnOfLateCopies(): void {
+		const { problem } = this.#aborter;
+		if (problem === undefined || !(this.hadWriter || this.wasIncomplete)) return;
+		process.emitWarning(
+			`${this.#job.method}: a late copy of an earlier job that did not finish may still change ${this.address}, because ${problem}. To rule that out, write to a new directory, or use a store and credentials that can list, copy into and abort multipart uploads`,
+			"SkeinWarning",
 		);
 	}
 

@@ -13,7 +13,7 @@
  *     write ids: the later one after it has removed the marker, and the earlier one if it finds no marker.
  * W8  where the store allows it, that copy is a multipart upload, which the later job aborts before it completes its output.
  *     So it cannot end after that, even if the earlier job was killed and checks nothing. A job checks its claim between
- *     listing uploads and aborting them, so it aborts none of a later job.
+ *     listing uploads and aborting them, so it aborts none of a later job. In other stores, a job after an unfinished one warns.
  */
 import { Readable } from "node:stream";
 import { forEachConcurrently, type ListedFile } from "@skein/files";
@@ -132,6 +132,7 @@ export class PartWriter {
 		} finally {
 			directory.isCommitting = false;
 		}
+		directory.warnOfLateCopies();
 	}
 
 	/** Call it when the job has stopped. */

@@ -4,7 +4,7 @@ import { createServer, request as forward, type IncomingMessage } from "node:htt
 import type { AddressInfo } from "node:net";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { findWriteId, listDirectory, renameFile, writeFile } from "@skein/files";
+import { findWriteId, listDirectory, renameFile, UploadAborter, writeFile } from "@skein/files";
 import { type RealStore, startRealStore } from "@skein/testkit";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { writeRows } from "../../src/formats/write-rows.js";
@@ -27,8 +27,8 @@ const sink = { format: "lines", options: {} } as const;
 let store: RealStore;
 let directoryName = "";
 let lastDirectory = 0;
-/** Returns the status of a response that the store does not see, or undefined to pass the request on. */
-let intercept: (request: IncomingMessage, send: () => Promise<unknown>) => Promise<number | undefined>;
+/** Returns the status or the body of a response that the store does not see, or undefined to pass the request on. */
+let intercept: (request: IncomingMessage, send: () => Promise<unknown>) => Promise<number | string | undefined>;
 
 beforeAll(async () => {
 	store = await startRealStore();
@@ -49,6 +49,7 @@ beforeEach(async (context) => {
 			return (await once(sent, "response"))[0];
 		}
 		const status = await intercept(request, send);
+		if (typeof status === "string") return response.end(status);
 		if (status !== undefined) return response.writeHead(status).end();
 		const reply = await send();
 		return reply.pipe(response.writeHead(reply.statusCode!, reply.headers));
@@ -197,19 +198,125 @@ it("an abortable rename also keeps the id of a file that has headers of its own"
 	const directory = `s3://bucket/${directoryName}`;
 	await writeFile(`${directory}a`, "row", { contentType: "text/x-own" });
 	const id = await findWriteId(`${directory}a`, {});
-	await renameFile(directory, ["a", "b"], { abortGuard: async () => undefined });
+	await renameFile(directory, ["a", "b"], { aborter: new UploadAborter(async () => undefined) });
 	expect([id, await findWriteId(`${directory}b`, {})]).toEqual([expect.any(String), id]);
 });
 
+const isListing = ({ method, url }: IncomingMessage): boolean => method === "GET" && url!.includes("uploads=");
+const listing = (content: string): string => `<ListMultipartUploadsResult>${content}</ListMultipartUploadsResult>`;
+const openUpload = () => store.send("POST", `${pathOf("part-000000.txt")}?uploads=`);
+const leaveClaim = () => store.send("PUT", pathOf(".skein-writer-killed"), "\n");
+
+async function openUploads(): Promise<string[]> {
+	const prefix = encodeURIComponent(`${directoryName}part-000000.txt`);
+	const text = await (await store.send("GET", `/bucket?prefix=${prefix}&uploads=`)).text();
+	return text.match(/<Upload>.*?<\/Upload>/g) ?? [];
+}
+
+it("a job aborts the uploads on all pages of the store's listing", async () => {
+	for (let i = 0; i < 3; i++) await openUpload();
+	intercept = async (request) =>
+		isListing(request)
+			? (await store.send("GET", request.url!.replace("prefix=", "max-uploads=1&$&"))).text()
+			: undefined;
+	await write(["row"]);
+	expect(await openUploads()).toEqual([]);
+});
+
+it("the next page of uploads is requested with the decoded key and the id that the store names", async () => {
+	const markers: unknown[] = [];
+	const next = "<NextKeyMarker>a+%26</NextKeyMarker><NextUploadIdMarker>1&amp;2</NextUploadIdMarker>";
+	intercept = async (request) => {
+		if (!isListing(request)) return undefined;
+		const query = new URLSearchParams(request.url!.split("?")[1]);
+		markers.push([query.get("key-marker"), query.get("upload-id-marker")]);
+		return listing(`<EncodingType>url</EncodingType><IsTruncated>${markers.length === 1}</IsTruncated>${next}`);
+	};
+	await write(["row"]);
+	expect(markers).toEqual([
+		[null, null],
+		["a &", "1&2"],
+	]);
+});
+
 it.each([
-	["lists no uploads", "GET", "uploads=", 501],
-	["does not allow listing uploads", "GET", "uploads=", 403],
-	["has no multipart uploads", "POST", "uploads=", 501],
-	["does not copy into an upload", "PUT", "partNumber=", 400],
-	["takes a copy into an upload for a part that lacks its length", "PUT", "partNumber=", 411],
-	["does not match the condition of a copy into an upload", "PUT", "partNumber=", 412],
-])("the parts are renamed in a store that %s", async (_, refused, query, status) => {
-	intercept = async ({ method, url }) => (method === refused && url!.includes(query) ? status : undefined);
+	["repeats its marker", (_: number) => "<NextUploadIdMarker>1</NextUploadIdMarker>", 2],
+	["names no marker", (_: number) => "", 2],
+	["never reaches the last page", (page: number) => `<NextUploadIdMarker>${page}</NextUploadIdMarker>`, 100],
+])("a job aborts the uploads that it has found, and warns, if the store %s", async (_, marker, expected) => {
+	await Promise.all([openUpload(), leaveClaim()]);
+	const [upload] = await openUploads();
+	let pages = 0;
+	intercept = async (request) =>
+		isListing(request) ? listing(`<IsTruncated>true</IsTruncated>${marker(++pages)}${upload}`) : undefined;
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await write(["row"]);
+	expect([pages, await openUploads()]).toEqual([expected, []]);
+	expect(warn.mock.calls).toEqual([[expect.stringContaining("does not end"), "SkeinWarning"]]);
+});
+
+it.each([
+	["status 500", 500],
+	["status 503", 503],
+	["an internal error with status 200", "<Error><Code>InternalError</Code></Error>"],
+	["a truncated body", "<ListMultipartUploadsResult><IsTruncated>false</IsTruncated>"],
+])("a listing of uploads is retried after %s", async (_, failure) => {
+	await Promise.all([openUpload(), leaveClaim()]);
+	const failures = [failure];
+	intercept = async (request) => (isListing(request) ? failures.shift() : undefined);
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await write(["row"]);
+	expect([await openUploads(), warn.mock.calls]).toEqual([[], []]);
+});
+
+it.each([
+	["lists no uploads", "GET", "uploads=", 501, "501"],
+	["does not allow listing uploads", "GET", "uploads=", 403, "403"],
+	["does not find the listing", "GET", "uploads=", 404, "404"],
+	["lists uploads as a web page", "GET", "uploads=", "<!doctype html><html><p>Welcome</html>", "not a list"],
+	["lists keys instead of uploads", "GET", "uploads=", "<ListBucketResult></ListBucketResult>", "not a list"],
+	["lists uploads as an empty body", "GET", "uploads=", "", "not a list"],
+	["lists an upload without its id", "GET", "uploads=", listing("<Upload><Key>a</Key></Upload>"), "not a list"],
+	["refuses with status 200", "GET", "uploads=", "<Error><Code>NotImplemented</Code></Error>", "NotImplemented"],
+	["has no multipart uploads", "POST", "uploads=", 501, "501"],
+	["does not copy into an upload", "PUT", "partNumber=", 400, "400"],
+	["takes a copy into an upload for a part that lacks its length", "PUT", "partNumber=", 411, "411"],
+	["does not match the condition of a copy into an upload", "PUT", "partNumber=", 412, "412"],
+])(
+	"in a store that %s, only a job after an unfinished one warns, once",
+	async (_, refused, query, response, reason) => {
+		intercept = async ({ method, url }) => (method === refused && url!.includes(query) ? response : undefined);
+		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		await write(["first"]);
+		await write(["second"]);
+		expect([await readOutput(), warn.mock.calls]).toEqual([{ "part-000000.txt": "second\n" }, []]);
+		await leaveClaim();
+		await write(["a", "b"]);
+		expect(await readOutput()).toEqual({ "part-000000.txt": "a\n", "part-000001.txt": "b\n" });
+		expect(warn.mock.calls).toEqual([[expect.stringMatching(`may still change .*${reason}`), "SkeinWarning"]]);
+	},
+);
+
+it("a job also warns after one that has failed, and has left only the marker", async () => {
+	await store.send("PUT", pathOf(".skein-incomplete"), "");
+	intercept = async (request) => (isListing(request) ? 501 : undefined);
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await write(["row"]);
+	expect(warn.mock.calls).toEqual([[expect.stringContaining("may still change"), "SkeinWarning"]]);
+});
+
+it("a job retries only its first listing if the store always responds with 500", async () => {
+	await leaveClaim();
+	await store.send("PUT", pathOf(".skein-new-000001.killed"), "killed");
+	const listed: string[] = [];
+	intercept = async (request) => {
+		if (!isListing(request)) return undefined;
+		listed.push(/part-\d+/.exec(request.url!)![0]);
+		return 500;
+	};
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 	await write(["row"]);
 	expect(await readOutput()).toEqual({ "part-000000.txt": "row\n" });
-});
+	expect([listed[1], listed.filter((name) => name === "part-000000")]).toEqual(["part-000001", ["part-000000"]]);
+	expect(warn.mock.calls).toEqual([[expect.stringMatching(/may still change .*500/), "SkeinWarning"]]);
+}, 60_000);

@@ -5,9 +5,9 @@ import type { WebResponse } from "../source/web-request.js";
 import { withConnection } from "../source/web-source.js";
 import { retry } from "../with-retries.js";
 import { fileInStore, type SendOptions, type StoreAddress, type StoreRequest } from "./file-in-store.js";
-import { elementsOf, nameReader, stateOfObject, textIn } from "./list-bucket.js";
+import { stateOfObject, textIn } from "./list-bucket.js";
 import { type ObjectHeaders, storedHeaders, WRITE_ID_HEADER } from "./object-headers.js";
-import { checkBody, incompleteResponse, isUnavailable } from "./store-errors.js";
+import { checkBody, incompleteResponse } from "./store-errors.js";
 
 export interface StoreResponse {
 	readonly text: string;
@@ -99,35 +99,4 @@ export async function abortUpload(upload: StoreRequest, idleTimer: IdleTimer): P
 	await send(upload, { method: "DELETE" }, idleTimer).catch((error) => {
 		if (httpFailureOf(error).status !== 404) throw error;
 	});
-}
-
-/**
- * Throws unless the caller is still the latest writer of a key. It runs after the open uploads were listed, so none of
- * those that are aborted belongs to a later writer.
- */
-export type AbortGuard = () => Promise<void>;
-
-/** Aborts the multipart uploads of all clients to a key. Returns false if they cannot be listed. */
-export async function abortOpenUploads(
-	address: StoreAddress,
-	guard: AbortGuard,
-	idleTimer: IdleTimer,
-): Promise<boolean> {
-	// MinIO finds uploads only by their whole key.
-	const request = { ...address, key: "", query: { "encoding-type": "url", prefix: address.key, uploads: "" } };
-	const { text } = await send(request, { method: "GET" }, idleTimer).catch((error) => {
-		if (!isUnavailable(error) && errnoOf(error) !== "ENOENT") throw error;
-		return { text: "" };
-	});
-	const keyIn = nameReader(text, "");
-	const uploads = elementsOf(text, "Upload").filter((one) => keyIn(one, "Key") === address.key);
-	if (uploads.length > 0) await guard();
-	for (const upload of uploads)
-		await abortUpload({ ...address, query: { uploadId: textIn(upload, "UploadId") ?? "" } }, idleTimer).catch(
-			(error) => {
-				if (!isUnavailable(error)) throw error;
-				process.emitWarning(`an open upload may still replace ${nameOf(address)}: ${error.message}`, "SkeinWarning");
-			},
-		);
-	return text.includes("<ListMultipartUploadsResult");
 }

@@ -14,8 +14,6 @@ import { escaped, type StoreAddress } from "./file-in-store.js";
 import { keysBelow, textIn } from "./list-bucket.js";
 import { type ObjectHeaders, WRITE_ID_HEADER } from "./object-headers.js";
 import {
-	type AbortGuard,
-	abortOpenUploads,
 	abortUpload,
 	beginUpload,
 	completeUpload,
@@ -28,6 +26,7 @@ import {
 	send,
 } from "./object-requests.js";
 import { isUnavailable } from "./store-errors.js";
+import type { UploadAborter } from "./upload-aborter.js";
 
 /** The size limit of one CopyObject request. */
 const MAX_COPY_BYTES = 5 * 2 ** 30;
@@ -58,8 +57,8 @@ export async function copyObject(copy: ObjectCopy, idleTimer: IdleTimer): Promis
  * Aborts earlier copies to the key, and copies in a way that a later one can abort: as a multipart upload. A plain copy
  * may take effect at any time after the store has read its source. It is the fallback for a store without such uploads.
  */
-export async function copyAbortably(copy: ObjectCopy, guard: AbortGuard, idleTimer: IdleTimer): Promise<string> {
-	if (!(await abortOpenUploads(copy.to, guard, idleTimer))) return copyObject(copy, idleTimer);
+export async function copyAbortably(copy: ObjectCopy, aborter: UploadAborter, idleTimer: IdleTimer): Promise<string> {
+	if (!(await aborter.abort(copy.to, idleTimer))) return copyObject(copy, idleTimer);
 	try {
 		return await copyInParts(copy, idleTimer);
 	} catch (error) {
@@ -67,6 +66,7 @@ export async function copyAbortably(copy: ObjectCopy, guard: AbortGuard, idleTim
 		if (errnoOf(error) === "ENOENT" || httpFailureOf(error).refusal === "NoSuchUpload")
 			throw fileError("EBUSY", `${nameOf(copy.to)} was not stored, because another writer aborted the copy`, error);
 		if (!isUnavailable(error)) throw error;
+		aborter.recordProblem("a copy into an upload has failed", error);
 		return copyObject(copy, idleTimer);
 	}
 }

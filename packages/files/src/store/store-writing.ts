@@ -21,17 +21,7 @@ import {
 	START_BYTES,
 	WRITE_ID_HEADER,
 } from "./object-headers.js";
-import {
-	type AbortGuard,
-	abortOpenUploads,
-	EMPTY_FILE,
-	findObject,
-	headObject,
-	nameOf,
-	retryStep,
-	type StoredObject,
-	send,
-} from "./object-requests.js";
+import { EMPTY_FILE, findObject, headObject, nameOf, retryStep, type StoredObject, send } from "./object-requests.js";
 import {
 	copyAbortably,
 	copyObject,
@@ -43,6 +33,7 @@ import {
 } from "./rename-objects.js";
 import { StoreDraft } from "./store-draft.js";
 import { falseIfDenied } from "./store-errors.js";
+import type { UploadAborter } from "./upload-aborter.js";
 
 /** A program that keeps a backup renames the file first, and creates the new one within this time. */
 const RENAME_MEMORY_MS = 60_000;
@@ -103,12 +94,12 @@ export class StoreWriting implements FileWriting {
 		if (path !== "") await keepParent(address, idleTimer);
 	}
 
-	async abortUploads(path: string, guard: AbortGuard, idleTimer: IdleTimer): Promise<void> {
-		await abortOpenUploads(this.#at(path), guard, idleTimer);
+	async abortUploads(path: string, aborter: UploadAborter, idleTimer: IdleTimer): Promise<void> {
+		await aborter.abort(this.#at(path), idleTimer);
 	}
 
-	/** @param abortGuard with it, `abortUploads` or a later such rename to the same path stops the rename of a file */
-	async rename(path: string, newPath: string, idleTimer: IdleTimer, abortGuard?: AbortGuard): Promise<void> {
+	/** @param aborter with it, `abortUploads` or a later such rename to the same path stops the rename of a file */
+	async rename(path: string, newPath: string, idleTimer: IdleTimer, aborter?: UploadAborter): Promise<void> {
 		const [from, to] = [this.#at(path), this.#at(newPath)];
 		const { kind } = await this.#source.stat(path, idleTimer);
 		if (from.key === to.key) return;
@@ -123,7 +114,7 @@ export class StoreWriting implements FileWriting {
 		const object = await headObject(from, idleTimer);
 		const headers = await this.#headersAfterRename({ path, newPath, object }, idleTimer);
 		const copy = { from, to, size: object.state.size, headers };
-		await (abortGuard === undefined ? copyObject(copy, idleTimer) : copyAbortably(copy, abortGuard, idleTimer));
+		await (aborter === undefined ? copyObject(copy, idleTimer) : copyAbortably(copy, aborter, idleTimer));
 		await retryStep(from, idleTimer, () => removeUnchanged(from, object.tag, idleTimer));
 		if (path !== "") await keepParent(from, idleTimer);
 		this.#recordRename(path, object.headers);
