@@ -1,6 +1,6 @@
 import { serveMemoryBucket } from "@skein/testkit";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
-import { abortUploads, UploadAborter } from "../src/index.js";
+import { abortUploads, renameFile, UploadAborter } from "../src/index.js";
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -29,4 +29,16 @@ it("the guard runs after the last page and before the first abort, and uploads t
 	};
 	await abortUploads("s3://bucket/a", new UploadAborter(async () => void events.push("guard")), {});
 	expect(events).toEqual(["list", "list", "list", "guard", "uploadId=1", "uploadId=2"]);
+});
+
+it("the ranges of a copy cover a source that grew during the listing, in a store that ignores conditions", async () => {
+	const bucket = await serveMemoryBucket({ onTestFinished, stubEnv: vi.stubEnv }, { a: "row" });
+	bucket.sizes.set("a", 2 ** 30 + 1);
+	bucket.refuse = ({ method, url }) => {
+		if (method !== "GET" || !url!.includes("uploads=")) return undefined;
+		bucket.sizes.set("a", 2 ** 30 + 2);
+		return "<ListMultipartUploadsResult/>";
+	};
+	await renameFile("s3://bucket/", ["a", "b"], { aborter: new UploadAborter(async () => undefined) });
+	expect(bucket.objects.get("b")?.body.toString()).toContain(`-${2 ** 30 + 1} `);
 });

@@ -202,6 +202,30 @@ it("an abortable rename also keeps the id of a file that has headers of its own"
 	expect([id, await findWriteId(`${directory}b`, {})]).toEqual([expect.any(String), id]);
 });
 
+it("an abortable rename makes no more HEAD requests than a plain one", async () => {
+	const directory = `s3://bucket/${directoryName}`;
+	async function countHeads(name: string, aborter?: UploadAborter): Promise<number> {
+		await writeFile(directory + name, "row");
+		const methods: unknown[] = [];
+		intercept = async ({ method }) => void methods.push(method);
+		await renameFile(directory, [name, `${name}2`], { aborter });
+		return methods.filter((method) => method === "HEAD").length;
+	}
+	expect(await countHeads("a", new UploadAborter(async () => undefined))).toBe(await countHeads("b"));
+});
+
+it("a source that is rewritten before its copy begins is still copied abortably, and is not removed", async () => {
+	const directory = `s3://bucket/${directoryName}`;
+	await writeFile(`${directory}a`, "row");
+	intercept = async (request) => void (isListing(request) && (await store.send("PUT", pathOf("a"), "longer row")));
+	const aborter = new UploadAborter(async () => undefined);
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await renameFile(directory, ["a", "b"], { aborter });
+	expect(await readOutput()).toEqual({ a: "longer row", b: "longer row" });
+	expect((await store.send("HEAD", pathOf("b"))).headers.get("etag")).toMatch(/-1"$/);
+	expect([aborter.problem, warn.mock.calls.join()]).toEqual([undefined, expect.stringContaining("was rewritten")]);
+});
+
 const isListing = ({ method, url }: IncomingMessage): boolean => method === "GET" && url!.includes("uploads=");
 const listing = (content: string): string => `<ListMultipartUploadsResult>${content}</ListMultipartUploadsResult>`;
 const openUpload = () => store.send("POST", `${pathOf("part-000000.txt")}?uploads=`);

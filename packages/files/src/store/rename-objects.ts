@@ -43,7 +43,7 @@ interface ObjectCopy {
 
 /** Returns the ETag of the copy, or "" if the store does not name it. */
 export async function copyObject(copy: ObjectCopy, idleTimer: IdleTimer): Promise<string> {
-	if (copy.size > MAX_COPY_BYTES) return copyInParts(copy, idleTimer);
+	if (copy.size > MAX_COPY_BYTES) return copyInParts(copy, await headObject(copy.from, idleTimer), idleTimer);
 	const replaced = copy.headers && { ...copy.headers, "x-amz-metadata-directive": "REPLACE" };
 	const { text } = await send(
 		copy.to,
@@ -57,10 +57,14 @@ export async function copyObject(copy: ObjectCopy, idleTimer: IdleTimer): Promis
  * Aborts earlier copies to the key, and copies in a way that a later one can abort: as a multipart upload. A plain copy
  * may take effect at any time after the store has read its source. It is the fallback for a store without such uploads.
  */
-export async function copyAbortably(copy: ObjectCopy, aborter: UploadAborter, idleTimer: IdleTimer): Promise<string> {
+export async function copyAbortably(
+	copy: ObjectCopy & { readonly original: StoredObject },
+	aborter: UploadAborter,
+	idleTimer: IdleTimer,
+): Promise<string> {
 	if (!(await aborter.abort(copy.to, idleTimer))) return copyObject(copy, idleTimer);
 	try {
-		return await copyInParts(copy, idleTimer);
+		return await copyCurrentInParts(copy, copy.original, idleTimer);
 	} catch (error) {
 		// As ENOENT, it would mean that the source is gone, which a retry takes for success.
 		if (errnoOf(error) === "ENOENT" || httpFailureOf(error).refusal === "NoSuchUpload")
@@ -193,8 +197,24 @@ async function removeCopy({ from, to, tag, copyTag }: KeyMove, idleTimer: IdleTi
 const forEachKey = (moves: readonly KeyMove[], idleTimer: IdleTimer, work: (move: KeyMove) => Promise<void>) =>
 	forEachConcurrently(moves, CONCURRENCY, (move) => retryStep(move.from, idleTimer, () => work(move)));
 
-async function copyInParts({ from, to, headers }: ObjectCopy, idleTimer: IdleTimer): Promise<string> {
-	const { state, tag, headers: own, writeId } = await headObject(from, idleTimer);
+/** @param known the original as the caller has found it. It may have been rewritten since. */
+async function copyCurrentInParts(copy: ObjectCopy, known: StoredObject, idleTimer: IdleTimer): Promise<string> {
+	// In a store that ignores the condition, the ranges of an outdated size would truncate the copy.
+	if (copy.size > COPY_PART_BYTES) return copyInParts(copy, await headObject(copy.from, idleTimer), idleTimer);
+	return copyInParts(copy, known, idleTimer).catch(async (error) => {
+		if (httpFailureOf(error).status !== 412) throw error;
+		const current = await headObject(copy.from, idleTimer);
+		if (!isRewritten(copy.from, known.tag, current)) throw error;
+		return copyInParts(copy, current, idleTimer);
+	});
+}
+
+async function copyInParts(
+	{ from, to, headers }: ObjectCopy,
+	original: StoredObject,
+	idleTimer: IdleTimer,
+): Promise<string> {
+	const { state, tag, headers: own, writeId } = original;
 	const preserved = writeId === null ? own : { ...own, [WRITE_ID_HEADER]: writeId };
 	const upload = await beginUpload(to, headers ?? preserved, idleTimer);
 	const tags = new Array<string>(Math.max(1, Math.ceil(state.size / COPY_PART_BYTES)));

@@ -113,7 +113,7 @@ export class StoreWriting implements FileWriting {
 		}
 		const object = await headObject(from, idleTimer);
 		const headers = await this.#headersAfterRename({ path, newPath, object }, idleTimer);
-		const copy = { from, to, size: object.state.size, headers };
+		const copy = { from, to, size: object.state.size, headers, original: object };
 		await (aborter === undefined ? copyObject(copy, idleTimer) : copyAbortably(copy, aborter, idleTimer));
 		await retryStep(from, idleTimer, () => removeUnchanged(from, object.tag, idleTimer));
 		if (path !== "") await keepParent(from, idleTimer);
