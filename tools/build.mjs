@@ -2,7 +2,8 @@
 /**
  * `npm run build` compiles the packages, builds from them the package that people install, and puts that into
  * `node_modules/skein`, with the files that npm packs. So tests, examples, benchmarks and commands of this
- * repository use the files that people have. If no input has changed since then, only the compiler runs.
+ * repository use the files that people have. If no input has changed since then, and no output is missing,
+ * only the compiler runs.
  */
 import { execFileSync } from "node:child_process";
 import {
@@ -26,13 +27,18 @@ import { npmCommand } from "./npm-command.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const installed = join(root, "node_modules/skein");
+/** Lists the files of the last complete build, relative to the root. */
+const OUTPUTS = join(root, "node_modules/skein.outputs.json");
 const node = (/** @type {string[]} */ ...args) => execFileSync(process.execPath, args, { cwd: root, stdio: "inherit" });
 
 try {
-	for (const name of readdirSync(join(root, "packages"))) removeOrphans(join(root, "packages", name));
-	removeOrphans(join(root, "benchmarks"));
+	for (const project of [...readdirSync(join(root, "packages")).map((name) => `packages/${name}`), "benchmarks"]) {
+		removeOrphans(join(root, project));
+		resetIfIncomplete(join(root, project));
+	}
 	node("node_modules/typescript7/bin/tsc", "-b");
-	if (newest(...inputs()) >= installedAt()) {
+	if (newest(...inputs()) >= installedAt() || !hasOutputs()) {
+		rmSync(OUTPUTS, { force: true });
 		node("tools/bundle-package.mjs");
 		install();
 	}
@@ -58,6 +64,25 @@ function removeOrphans(project) {
 		const made = [".tsbuildinfo", `${name}.${kind}js`, `${name}.${kind}js.map`, `${file}.map`, file];
 		for (const one of made) rmSync(join(dist, one), { force: true });
 	}
+}
+
+/**
+ * The compiler trusts its notes, and does not check that the files which it has written still exist.
+ * @param {string} project
+ */
+function resetIfIncomplete(project) {
+	const [src, dist] = [join(project, "src"), join(project, "dist")];
+	if (!existsSync(src)) return;
+	const outputs = readdirSync(src, { recursive: true, encoding: "utf8" }).flatMap((file) => {
+		const [, name, kind] = /^(.+)(?<!\.d)\.([cm]?)ts$/.exec(file) ?? [];
+		return name === undefined ? [] : [`${name}.${kind}js`, `${name}.d.${kind}ts`];
+	});
+	if (!outputs.every((file) => existsSync(join(dist, file)))) rmSync(join(dist, ".tsbuildinfo"), { force: true });
+}
+
+function hasOutputs() {
+	if (!existsSync(OUTPUTS)) return false;
+	return JSON.parse(readFileSync(OUTPUTS, "utf8")).every((/** @type {string} */ path) => existsSync(join(root, path)));
 }
 
 /** What the package is made of. */
@@ -114,11 +139,16 @@ function install() {
 		rmSync(installed, { recursive: true, force: true });
 		renameSync(join(work, "package"), installed);
 		utimesSync(installed, new Date(), new Date());
+		const isWindows = process.platform === "win32";
 		const command = join(root, "node_modules/.bin/skein");
 		rmSync(command, { force: true });
 		// On Windows, a link needs a privilege.
-		if (process.platform === "win32") writeFileSync(`${command}.cmd`, '@node "%~dp0../skein/bin/skein.js" %*\r\n');
+		if (isWindows) writeFileSync(`${command}.cmd`, '@node "%~dp0../skein/bin/skein.js" %*\r\n');
 		else symlinkSync("../skein/bin/skein.js", command);
+		const copies = files.flatMap((/** @type {{ path: string }} */ { path }) => [path, `node_modules/skein/${path}`]);
+		const outputs = [...copies, "node_modules/skein.tgz", `node_modules/.bin/skein${isWindows ? ".cmd" : ""}`];
+		writeFileSync(join(work, "outputs"), JSON.stringify(outputs));
+		renameSync(join(work, "outputs"), OUTPUTS);
 	} finally {
 		rmSync(work, { recursive: true, force: true });
 	}
