@@ -1,8 +1,10 @@
 // Tests `explore` of `skein/testing` with programs that have a mistake, and with the same programs without it.
-import { pbkdf2 } from "node:crypto";
+import { scrypt } from "node:crypto";
 import { open, readFile } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { createGzip, gzip } from "node:zlib";
 import { actor, actorOf, actorState, currentTask, distributed, place, spawnFn } from "skein";
 import { durable, sleep, step, waitFor } from "skein/durable";
 import { sleep as sleepInPlace } from "skein/sync";
@@ -73,30 +75,60 @@ it("waits for a file, and names it when the run fails", async () => {
 	expect(message).toMatch(/because the program uses a file in explore\.test\.ts:\d+\./);
 });
 
-it("holds simulated time while a whole file is read", () =>
-	explore(
-		async () => {
-			// Real work that simulated time does not wait for occupies the threads of libuv, so the read takes a while.
-			for (let thread = 0; thread < 4; thread += 1) pbkdf2("", "", 100_000, 32, "sha256", () => undefined);
-			const start = performance.now();
-			await readFile(import.meta.filename);
-			expect(performance.now() - start).toBeLessThan(10);
-		},
-		{ runs: 1 },
-	));
+/** Returns a function that occupies the threads of libuv. Simulated time does not wait for streams that are older than the run. */
+function prepareBusyPool(): () => void {
+	const streams = Array.from({ length: 4 }, () => createGzip().resume());
+	return () => {
+		for (const stream of streams) stream.write(new Uint8Array(10_000_000));
+	};
+}
 
-it("holds simulated time while a file is closed", () =>
+it("holds simulated time while a whole file is read", async () => {
+	const occupyPool = prepareBusyPool();
+	const program = async (): Promise<void> => {
+		occupyPool();
+		const start = performance.now();
+		await readFile(import.meta.filename);
+		expect(performance.now() - start).toBeLessThan(10);
+	};
+	await explore(program, { runs: 1 });
+});
+
+it("holds simulated time while a file is closed", async () => {
+	const occupyPool = prepareBusyPool();
+	const program = async (): Promise<void> => {
+		const file = await open(import.meta.filename);
+		occupyPool();
+		const start = performance.now();
+		await file.close();
+		expect(performance.now() - start).toBeLessThan(10);
+	};
+	await explore(program, { runs: 1 });
+});
+
+it.each([
+	["scrypt", () => promisify(scrypt)("password", "salt", 64)],
+	["Web Crypto", () => crypto.subtle.digest("SHA-256", new Uint8Array(20_000_000))],
+	["zlib", () => promisify(gzip)(new Uint8Array(20_000_000))],
+])("holds simulated time during a job of %s", (_, work) =>
 	explore(
 		async () => {
-			const file = await open(import.meta.filename);
-			// Real work that simulated time does not wait for occupies the threads of libuv, so the close takes a while.
-			for (let thread = 0; thread < 4; thread += 1) pbkdf2("", "", 100_000, 32, "sha256", () => undefined);
 			const start = performance.now();
-			await file.close();
+			await work();
 			expect(performance.now() - start).toBeLessThan(10);
 		},
 		{ runs: 1 },
-	));
+	),
+);
+
+it("names a job of crypto when the run fails", async () => {
+	const program = async (): Promise<void> => {
+		await new Promise((resolve) => scrypt("password", "salt", 8, resolve));
+		throw new Error("as planned");
+	};
+	const { message } = await errorOf(explore(program));
+	expect(message).toMatch(/because the program waits for crypto in explore\.test\.ts:\d+\./);
+});
 
 const chargeWithRetries = distributed({ idempotent: true }, async (): Promise<void> => {
 	const { attempt } = currentTask();

@@ -84,7 +84,6 @@ export { decoderOf, decodeText, guessingDecoder, isUtf8, textEncodingOf, UTF8_SE
 export { DescriptorSlots } from "./descriptor-slots.js";
 export { type ErrorCode, errorCodes } from "./error-codes.js";
 export { FailingRunners } from "./failing-runners.js";
-export { type FileJobs, watchFileJobs } from "./file-jobs.js";
 export { findExecutable } from "./find-executable.js";
 export { findMachine, hasCpuQuota } from "./find-machine.js";
 export {
@@ -261,7 +260,7 @@ export {
 	withSlashes,
 } from "./paths.js";
 export { Float16, isAlive, platform, readProc, readProcessStat } from "./platform.js";
-export { KeepAlive, keepAliveUntil, MAX_TIMER_MS, realClock, realDate, realRandom } from "./real-world.js";
+export { KeepAlive, keepAliveUntil, MAX_TIMER_MS, realClock, realDate, realNow, realRandom } from "./real-world.js";
 export { announceConsumer, consumersStarted, RESERVE, type ReservedInput, reserveInput } from "./reserve-input.js";
 export { mayBeOpen, retryWhileOpen, retryWhileOpenSync } from "./retry-while-open.js";
 export { SchemeTable } from "./scheme-table.js";

@@ -1,5 +1,5 @@
 /** Runs a program repeatedly in simulated time, each time with other schedules, delays and faults, until it fails. */
-import { lazyImports, SkeinError, unknownOptionCheck, watchFileJobs } from "@skein/kernel";
+import { lazyImports, SkeinError, unknownOptionCheck } from "@skein/kernel";
 import { unawaitedFailures } from "@skein/runtime/environment";
 import { createSeededRandom } from "@skein/testkit";
 import { LeakCheck } from "../checks/leak-check.js";
@@ -8,6 +8,7 @@ import { Machine } from "../machine.js";
 import { releaseAtTimeout } from "../release-at-timeout.js";
 import { simulateRealm } from "../simulated-realm.js";
 import { describeFailure, describeFlakyRun } from "./describe-failure.js";
+import { watchPoolJobs } from "./pool-jobs.js";
 import { createRealWorkWatch, recordRealWork } from "./real-work.js";
 import { type Explored, failureMessage, failureSignature, type RunResult, runOnce } from "./run-once.js";
 import { type RunSeed, readSeed, writeSeed } from "./run-seed.js";
@@ -71,11 +72,11 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 	const hasFaults = faults || kindsOf(workflows).length > 0;
 	const restore = simulateRealm(() => Machine.here());
 	const unmuteWarnings = muteWarnings();
-	const fileJobs = watchFileJobs();
+	const poolJobs = watchPoolJobs();
 	let hasTimedOut = false;
 	const release = releaseAtTimeout(() => {
 		hasTimedOut = true;
-		fileJobs.stop();
+		poolJobs.stop();
 		unmuteWarnings();
 		restore();
 	});
@@ -85,7 +86,7 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 		const given = process.env.SKEIN_TEST_SEED;
 		const draw = (): RunSeed => ({ number: random.integer(SEED_COUNT), faults: hasFaults ? undefined : [] });
 		const seeds = given ? [givenSeed(given)] : Array.from({ length: runs - 1 }, draw);
-		const runOptions = { nodes, checks, workflows, hasNodeFaults: faults, hasPendingIo: createRealWorkWatch(fileJobs) };
+		const runOptions = { nodes, checks, workflows, hasNodeFaults: faults, hasPendingIo: createRealWorkWatch(poolJobs) };
 		const leakCheck = checks.memory === false ? undefined : new LeakCheck();
 		const run = (next: RunSeed): Promise<RunResult> =>
 			hasTimedOut ? Promise.reject(new Error("explore: the test has timed out")) : runOnce(program, next, runOptions);

@@ -1,7 +1,8 @@
 /** Detects real I/O in explored code. Simulated time waits for it, and a failed run reports it, because it is non-deterministic. */
 import { createHook } from "node:async_hooks";
-import { type FileJobs, realClock } from "@skein/kernel";
+import { realClock } from "@skein/kernel";
 import { Machine } from "../machine.js";
+import { onComputation, type PoolJobs } from "./pool-jobs.js";
 
 /** The names of I/O requests in `process.getActiveResourcesInfo()`. `CloseReq` closes a `FileHandle`. Async hooks have other names. */
 const IO_REQUESTS = new Set([
@@ -27,7 +28,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
 const MAX_HOLD_MS = 10_000;
 
 /** Returns a function that says whether I/O is in flight that explored code may wait for. */
-export function createRealWorkWatch(fileJobs: FileJobs): () => boolean {
+export function createRealWorkWatch(poolJobs: PoolJobs): () => boolean {
 	const socketsIn = (kinds: readonly string[]): number => kinds.filter((kind) => kind === "TCPSocketWrap").length;
 	/** Open connections that nobody waits for. */
 	let idleSockets = socketsIn(process.getActiveResourcesInfo());
@@ -36,7 +37,7 @@ export function createRealWorkWatch(fileJobs: FileJobs): () => boolean {
 		const kinds = process.getActiveResourcesInfo();
 		const sockets = socketsIn(kinds);
 		idleSockets = Math.min(idleSockets, sockets);
-		if (sockets === idleSockets && !fileJobs.isBusy && !kinds.some((kind) => IO_REQUESTS.has(kind))) {
+		if (sockets === idleSockets && !poolJobs.isBusy && !kinds.some((kind) => IO_REQUESTS.has(kind))) {
 			since = undefined;
 			return false;
 		}
@@ -55,9 +56,10 @@ export function recordRealWork(): { readonly found: ReadonlySet<string>; readonl
 		if (location !== undefined) found.add(`${what} in ${location}`);
 	};
 	const hook = createHook({
-		init(_, type) {
+		init(_, type, _trigger, resource) {
 			const what = DESCRIPTIONS[type];
 			if (what !== undefined) record(what);
+			else onComputation(type, resource, () => record(`waits for ${type === "ZLIB" ? "zlib" : "crypto"}`));
 		},
 	}).enable();
 	const { fetch } = globalThis;
