@@ -1,8 +1,10 @@
 // The lease of `lease-majority`, on a real NATS server.
 import { jetstream } from "@nats-io/jetstream";
 import { Kvm } from "@nats-io/kv";
-import { type NatsServer, startNatsServer } from "@skein/testkit";
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { connect } from "@nats-io/transport-node";
+import { addLateStream, type NatsServer, startNatsServer } from "@skein/testkit";
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { requestLease } from "../src/engine/request-lease.js";
 import { splitLease } from "../src/engine/watch-split.js";
 import { connectNats } from "../src/service/connect-nats.js";
 
@@ -48,4 +50,19 @@ it("is not held, with a warning, when the server cannot be asked or speaks of an
 	await server.stop();
 	expect(await takeLease(one)).toBe(false);
 	expect(String(warn.mock.lastCall?.[0])).toContain("cluster.split.lease");
+});
+
+/** Unlike `leaseOf`, this makes no other request, and rejects if it fails. */
+const request = (address: string, claim?: typeof one): Promise<boolean> =>
+	requestLease({ address, login: {}, clusterName: "prod", detectionMs: PAUSE }, claim);
+
+async function requestFromLateBucket(address: string): Promise<boolean> {
+	const connection = await connect({ servers: address });
+	onTestFinished(() => connection.close());
+	using _ = await addLateStream(connection, `KV_${BUCKET}`, [`$KV.${BUCKET}.>`]);
+	return await request(address, one);
+}
+
+it("is acquired from a bucket that another node is still creating", async () => {
+	expect(await requestFromLateBucket(server.uri)).toBe(true);
 });

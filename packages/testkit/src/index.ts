@@ -17,6 +17,7 @@ export { freePort } from "./free-port.js";
 export { type CorpusEntry, createMutator, type FuzzRounds, type Mutator, readCorpus, readFuzzRounds } from "./fuzz.js";
 export { heldBytes } from "./held-bytes.js";
 export { condaProgram, installDebianPackages, installFromCondaForge } from "./install-programs.js";
+export { addLateStream } from "./late-stream.js";
 export { limitThreads, type ThreadLimit } from "./limit-threads.js";
 export { type MemoryBucket, serveMemoryBucket } from "./memory-bucket.js";
 export {

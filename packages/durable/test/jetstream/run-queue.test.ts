@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { jetstreamManager } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { replicated } from "@skein/runtime/seam";
-import { createVirtualClock, startNatsServer } from "@skein/testkit";
+import { addLateStream, createVirtualClock, startNatsServer } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
 import { openJetStream } from "../../src/jetstream/open-jetstream.js";
 import { removeLeftovers } from "../../src/jetstream/queue-sweep.js";
@@ -141,3 +141,10 @@ it.for(["is removed", "is stored again"] as const)(
 		expect(bytes && value.equals(bytes)).toBe(outcome === "is removed" ? null : true);
 	},
 );
+
+it("a large value is stored in a bucket that another node is still creating", async (context) => {
+	const { queue } = await openNats(context);
+	using _ = await addLateStream(queue.connection, "OBJ_skein-arguments", ["$O.skein-arguments.>"]);
+	await queue.putValue("arguments", "a", Uint8Array.of(7));
+	expect(await queue.getValue("arguments", "a")).toEqual(Uint8Array.of(7));
+});
