@@ -1,8 +1,8 @@
 // The lease of `lease-majority`, on a real NATS server.
 import { jetstream } from "@nats-io/jetstream";
 import { Kvm } from "@nats-io/kv";
-import { connect } from "@nats-io/transport-node";
-import { addLateStream, type NatsServer, startNatsServer } from "@skein/testkit";
+import { connect, NatsConnectionImpl, TimeoutError } from "@nats-io/transport-node";
+import { addLateStream, freePort, type NatsServer, startNatsServer } from "@skein/testkit";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { requestLease } from "../src/engine/request-lease.js";
 import { splitLease } from "../src/engine/watch-split.js";
@@ -65,4 +65,43 @@ async function requestFromLateBucket(address: string): Promise<boolean> {
 
 it("is acquired from a bucket that another node is still creating", async () => {
 	expect(await requestFromLateBucket(server.uri)).toBe(true);
+});
+
+/** Starts a leaf node. Like each server of a cluster, it reports the name of a cluster, but it needs no election. */
+async function startLeafNode(): Promise<string> {
+	const address = `127.0.0.1:${await freePort()}`;
+	const hub = await startNatsServer({ configuration: `leafnodes { listen: "${address}" }` });
+	onTestFinished(() => hub.stop());
+	const remotes = `remotes: [ { url: "nats://${address}" } ]`;
+	const leaf = await startNatsServer({ configuration: `server_name: leaf\nleafnodes { ${remotes} }` });
+	onTestFinished(() => leaf.stop());
+	return leaf.uri;
+}
+
+/** Makes the next requests whose subject starts with `prefix` time out, as in a cluster that is creating the bucket. */
+function ignoreRequests(prefix: string, count: number): void {
+	const { request: send } = NatsConnectionImpl.prototype;
+	let left = count;
+	vi.spyOn(NatsConnectionImpl.prototype, "request").mockImplementation(function (this: NatsConnectionImpl, ...args) {
+		if (left === 0 || !args[0].startsWith(prefix)) return send.apply(this, args);
+		left -= 1;
+		return Promise.reject(new TimeoutError());
+	});
+}
+
+it("is acquired from a bucket that another node is still creating on a leaf node", async () => {
+	expect(await requestFromLateBucket(await startLeafNode())).toBe(true);
+});
+
+it("is acquired from a cluster that does not serve direct reads of the bucket yet", async () => {
+	const address = await startLeafNode();
+	ignoreRequests("$JS.API.DIRECT.GET.", Number.POSITIVE_INFINITY);
+	expect(await request(address, one)).toBe(true);
+});
+
+it("the check at a node's start looks up the bucket once more after a timeout, but a claim has no time for that", async () => {
+	ignoreRequests("$JS.API.STREAM.INFO.", 4);
+	await expect(request(server.uri, one)).rejects.toThrow(TimeoutError);
+	await expect(request(server.uri)).rejects.toThrow(TimeoutError);
+	expect(await request(server.uri)).toBe(false);
 });

@@ -1,5 +1,5 @@
 // Tests the wait for a stream that another client is still creating, on a real NATS server.
-import { jetstream, jetstreamManager } from "@nats-io/jetstream";
+import { type JetStreamClient, jetstream, jetstreamManager } from "@nats-io/jetstream";
 import { startNatsServer } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { connectNats } from "../src/service/connect-nats.js";
@@ -22,7 +22,13 @@ it("resolves when the stream accepts writes, and stores nothing", async ({ skip 
 			await streams.update("late", { subjects: ["late.*"] });
 		}
 	});
-	await untilListening(connection, client, "late.probe");
+	await untilListening(client, "late.probe", 60_000);
 	expect(probes).toHaveBeenCalledTimes(2);
 	expect((await publish("late.first", "")).seq).toBe(1);
+});
+
+it("makes no further attempt after its timeout", async () => {
+	const publish = vi.fn(() => Promise.reject(Object.assign(new Error(), { name: "JetStreamNotEnabled" })));
+	await untilListening({ publish } as unknown as JetStreamClient, "late.probe", 0);
+	expect(publish).toHaveBeenCalledOnce();
 });

@@ -4,6 +4,7 @@
  */
 import { jetstream } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
+import { TimeoutError } from "@nats-io/transport-node";
 import { type LeaseClaim, type LeaseStore, takeLease } from "@skein/cluster";
 import type { NatsOptions } from "@skein/transport-nats";
 import { connectNats } from "../service/connect-nats.js";
@@ -37,9 +38,18 @@ export async function requestLease(options: SplitLeaseOptions, claim: LeaseClaim
 		// All records of a bucket have the same time to live.
 		const name = `skein-split-${life}`;
 		const client = jetstream(connection, { timeout });
-		const bucket = await createShared(connection, (size) => new Kvm(client).create(name, { ttl: life, ...size }));
-		await untilListening(connection, client, `$KV.${name}.probe`);
-		return claim !== undefined && (await takeLease(storeIn(bucket, keyOf(clusterName)), claim));
+		// A cluster may report a new bucket before it serves direct reads of it.
+		const reading = connection.info?.cluster === undefined ? {} : { allow_direct: false };
+		const open = (): Promise<KV> =>
+			createShared(connection, (size) => new Kvm(client).create(name, { ttl: life, ...size, ...reading }));
+		if (claim === undefined) {
+			// A cluster may ignore the lookup of a bucket that another node is creating. A claim has no time for a second attempt.
+			await open().catch((error: unknown) => (error instanceof TimeoutError ? open() : Promise.reject(error)));
+			return false;
+		}
+		const bucket = await open();
+		await untilListening(client, `$KV.${name}.probe`, timeout);
+		return await takeLease(storeIn(bucket, keyOf(clusterName)), claim);
 	} finally {
 		await connection.close();
 	}

@@ -57,21 +57,18 @@ export async function createShared<T>(
 /**
  * While another client creates a stream, NATS 2.9 already reports it, but ignores direct reads and refuses writes. This waits for
  * that to end. Other failures are left to the caller's own requests.
- * @param subject any of the stream. Nothing is stored there
+ * @param subject any of the stream. Nothing is stored there, but the replicas of a stream may have to agree on that
+ * @param timeout after so many milliseconds, no further attempt starts
  */
-export async function untilListening(
-	{ info }: NatsConnection,
-	client: JetStreamClient,
-	subject: string,
-): Promise<void> {
-	// A cluster does not report a stream while it is being created.
-	if (info?.cluster !== undefined) return;
+export async function untilListening(client: JetStreamClient, subject: string, timeout = 5_000): Promise<void> {
+	const deadline = realClock.now() + timeout;
 	const isListening = (): Promise<boolean> =>
 		client.publish(subject, "", { expect: { streamName: "none" } }).then(
 			() => true,
 			(error: Error) => error.name !== "JetStreamNotEnabled",
 		);
-	for (let retry = 0; retry < MAX_RETRIES && !(await isListening()); retry += 1) await wait(realClock, delayOf(retry));
+	for (let retry = 0; !(await isListening()) && realClock.now() + delayOf(retry) < deadline; retry += 1)
+		await wait(realClock, delayOf(retry));
 }
 
 /** The server reserves the whole size of each stream, and Skein needs up to 16. */
