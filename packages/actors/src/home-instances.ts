@@ -9,7 +9,7 @@ import { HomeSession, Redirect } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
 import { type PlannedMove, PlannedMoves } from "./planned-moves.js";
 import { Predecessors } from "./predecessors.js";
-import { endSessions } from "./program-end.js";
+import { areIdle, endSessions } from "./program-end.js";
 import { DRAINED } from "./restart-budget.js";
 import { SpawnPlacements } from "./spawn-placements.js";
 import { ThreadChoice } from "./thread-choice.js";
@@ -156,8 +156,8 @@ export class HomeInstances {
 	}
 
 	/** Resolves with true if the threads have nothing to do for actors that `spawnActor` created. */
-	async isIdle(): Promise<boolean> {
-		return (await Promise.all([...this.#sessions.values()].map((session) => session.isIdle()))).every(Boolean);
+	isIdle(): Promise<boolean> {
+		return areIdle([...this.#sessions.values()]);
 	}
 
 	findSession(id: string): Session | undefined {

@@ -88,6 +88,17 @@ export class ProgramEnd {
 	}
 }
 
+/**
+ * All threads are asked at once, so that their time limits for native addons run concurrently. But a thread that responds late may have
+ * passed work to one that has responded, so they are then asked again, in turn.
+ */
+export async function areIdle(sessions: readonly { isIdle(): Promise<boolean> }[]): Promise<boolean> {
+	if (sessions.length > 1 && (await Promise.all(sessions.map((session) => session.isIdle()))).includes(false))
+		return false;
+	for (const session of sessions) if (!(await session.isIdle())) return false;
+	return true;
+}
+
 export async function endSessions(
 	sessions: readonly EndingSession[],
 	runtime: Pick<Runtime, "clock" | "countDeadLetter">,

@@ -1,7 +1,7 @@
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { HostedSessions } from "../src/host-actor.js";
-import { type EndingSession, endSessions } from "../src/program-end.js";
+import { areIdle, type EndingSession, endSessions } from "../src/program-end.js";
 
 const never = () => new Promise<never>(() => undefined);
 const session = (parts: Partial<EndingSession>): EndingSession => ({
@@ -58,3 +58,19 @@ it("a request that is cancelled with the runtime does not make the last count un
 	await left;
 	expect(hosted.discarded).toEqual({ states: 1 });
 });
+
+it.each(["before", "after"])(
+	"a program is not idle if a slow thread passes work to one that is listed %s it",
+	async (order) => {
+		let hasWork = false;
+		const consumer = { isIdle: async () => !hasWork };
+		const producer = {
+			async isIdle() {
+				await Promise.resolve();
+				hasWork = true;
+				return true;
+			},
+		};
+		expect(await areIdle(order === "before" ? [consumer, producer] : [producer, consumer])).toBe(false);
+	},
+);
