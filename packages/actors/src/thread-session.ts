@@ -120,6 +120,7 @@ export class ThreadSession implements CellOwner {
 				if (this.#exits.length > 0) yield this.#exits.splice(0);
 			}
 		} finally {
+			this.#background.close();
 			for (const cell of this.#cells) {
 				if (cell.isStarting) cell.end({ reason: "lost" });
 				else void cell.stop(false, task);
@@ -133,10 +134,8 @@ export class ThreadSession implements CellOwner {
 	async isIdle(): Promise<boolean> {
 		// A method that has just returned may have left work in `process.nextTick`, as `server.listen` does.
 		await wait(this.#task.clock, 0);
-		for (const cell of this.#cells) {
-			if (identityOf(cell.id) === undefined && (!cell.isIdle || cell.timers > 0)) return false;
-		}
-		return !this.#background.isPending();
+		const isBusy = (cell: ActorCell): boolean => identityOf(cell.id) === undefined && (!cell.isIdle || cell.timers > 0);
+		return !(await this.#background.isPending(() => this.#cells.values().some(isBusy)));
 	}
 
 	/** @param id undefined means all actors */

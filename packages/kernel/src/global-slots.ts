@@ -26,6 +26,7 @@ type StateKey =
 	| "skein.sendable-modules"
 	// pool
 	| "skein.current-task"
+	| "skein.loop-probe"
 	| "skein.nested-workers"
 	| "skein.valueHolders"
 	// runtime

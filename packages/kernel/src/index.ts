@@ -260,7 +260,8 @@ export {
 	withSlashes,
 } from "./paths.js";
 export { Float16, isAlive, platform, readProc, readProcessStat } from "./platform.js";
-export { KeepAlive, keepAliveUntil, MAX_TIMER_MS, realClock, realDate, realNow, realRandom } from "./real-world.js";
+export { onComputation, type PoolJobs, watchPoolJobs } from "./pool-jobs.js";
+export { KeepAlive, keepAliveUntil, MAX_TIMER_MS, realClock, realDate, realRandom } from "./real-world.js";
 export { announceConsumer, consumersStarted, RESERVE, type ReservedInput, reserveInput } from "./reserve-input.js";
 export { mayBeOpen, retryWhileOpen, retryWhileOpenSync } from "./retry-while-open.js";
 export { SchemeTable } from "./scheme-table.js";

@@ -1,15 +1,15 @@
 /**
  * Finds out whether anything would keep this worker thread alive, apart from its ports and its own worker threads.
  *
- * `process.getActiveResourcesInfo()` leaves out most jobs of libuv's thread pool: whole files, zlib, crypto and native addons. Only a
- * diagnostic report says whether the event loop is alive. That takes some milliseconds, so it is asked last.
+ * `process.getActiveResourcesInfo()` leaves out most jobs of libuv's thread pool: whole files, zlib, crypto and native addons. So the
+ * thread unreferences its ports, and sees whether Node emits `beforeExit`. If not, a diagnostic report says why.
  */
 import { isMainThread, MessagePort, type Worker } from "node:worker_threads";
-import { globalSlot, platform } from "@skein/kernel";
+import { globalSlot, platform, realClock } from "@skein/kernel";
 
 /**
- * `busy`: a request is in flight, or there is a server, a timer or the like. `held`: only a handle of native code keeps the loop alive,
- * which may be waiting for a result, or just be open.
+ * `busy`: a request is in flight, or there is a server, a timer or the like. `held`: the loop is alive, but perhaps only because of a
+ * handle of native code, which may be waiting for a result, or just be open.
  */
 export type LoopActivity = "busy" | "held" | "idle";
 
@@ -19,7 +19,13 @@ interface ReportedHandle {
 	readonly is_referenced?: boolean;
 }
 
+/** A loop with nothing to do ends in its current turn. */
+const PROBE_MS = 5;
+
+/** `guard-preloads.cts` adds the workers that preloaded modules start. */
 const workers: Set<Worker> = globalSlot("skein.nested-workers", () => new Set());
+/** Sessions share a probe. A second one would hide the listener that keeps the thread from ending. */
+const probe: { result?: Promise<LoopActivity> } = globalSlot("skein.loop-probe", () => ({}));
 
 /** Called in a worker thread before it loads the program's modules. */
 export function trackWorkers(): void {
@@ -33,28 +39,51 @@ export function trackWorkers(): void {
 const isPassive = (kind: string): boolean => kind === "MessagePort" || kind === "FileHandleReadWrap";
 
 /** Must not be called from `setImmediate`, which keeps the loop alive until it has returned. */
-export function findLoopActivity(): LoopActivity {
+export async function findLoopActivity(): Promise<LoopActivity> {
 	if (!process.getActiveResourcesInfo().every(isPassive)) return "busy";
 	if (isMainThread || platform.isBun || platform.isDeno) return "idle";
-	const handles = reportHandles();
-	if (handles.some(({ is_active, is_referenced }) => is_active && is_referenced)) return "held";
-	return handles.some(({ type, is_active }) => type === "loop" && is_active) ? "busy" : "idle";
+	probe.result ??= probeLoop();
+	return probe.result;
 }
 
-function reportHandles(): readonly ReportedHandle[] {
+function probeLoop(): Promise<LoopActivity> {
 	// They stay unreferenced. That changes nothing else, because a thread of the pool lives until it is terminated.
 	for (const worker of workers) worker.unref();
 	const active = (process as unknown as { _getActiveHandles(): unknown[] })._getActiveHandles();
 	const ports = active.filter((handle) => handle instanceof MessagePort);
+	const listeners = process.rawListeners("beforeExit") as NodeJS.BeforeExitListener[];
+	return new Promise((resolve) => {
+		const end = (find: () => LoopActivity): void => {
+			timer.cancel();
+			delete probe.result;
+			// An error rejects the promise, and the ports are restored all the same.
+			resolve(new Promise((found) => found(find())));
+			for (const port of ports) port.ref();
+			process.off("beforeExit", onIdle);
+			for (const listener of listeners) process.on("beforeExit", listener);
+		};
+		const onIdle = (): void => end(() => "idle");
+		const timer = realClock.schedule(PROBE_MS, () => end(explainLiveLoop));
+		process.removeAllListeners("beforeExit").on("beforeExit", onIdle);
+		for (const port of ports) port.unref();
+	});
+}
+
+function explainLiveLoop(): LoopActivity {
+	if (!process.getActiveResourcesInfo().every(isPassive)) return "busy";
+	// A report blocks this thread until each of its workers has added a part, which one in a system call may never do.
+	if (workers.size > 0) return "held";
+	return reportHandles().some(({ is_active, is_referenced }) => is_active && is_referenced) ? "held" : "busy";
+}
+
+function reportHandles(): readonly ReportedHandle[] {
 	const report = process.report as NodeJS.ProcessReport & { excludeNetwork: boolean };
 	const { excludeNetwork } = report;
 	// Otherwise the report looks up the host name of each socket.
 	report.excludeNetwork = true;
-	for (const port of ports) port.unref();
 	try {
 		return (report.getReport() as { libuv: ReportedHandle[] }).libuv;
 	} finally {
-		for (const port of ports) port.ref();
 		report.excludeNetwork = excludeNetwork;
 	}
 }

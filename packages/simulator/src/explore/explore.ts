@@ -1,5 +1,5 @@
 /** Runs a program repeatedly in simulated time, each time with other schedules, delays and faults, until it fails. */
-import { lazyImports, SkeinError, unknownOptionCheck } from "@skein/kernel";
+import { lazyImports, SkeinError, unknownOptionCheck, watchPoolJobs } from "@skein/kernel";
 import { unawaitedFailures } from "@skein/runtime/environment";
 import { createSeededRandom } from "@skein/testkit";
 import { LeakCheck } from "../checks/leak-check.js";
@@ -8,7 +8,6 @@ import { Machine } from "../machine.js";
 import { releaseAtTimeout } from "../release-at-timeout.js";
 import { simulateRealm } from "../simulated-realm.js";
 import { describeFailure, describeFlakyRun } from "./describe-failure.js";
-import { watchPoolJobs } from "./pool-jobs.js";
 import { createRealWorkWatch, recordRealWork } from "./real-work.js";
 import { type Explored, failureMessage, failureSignature, type RunResult, runOnce } from "./run-once.js";
 import { type RunSeed, readSeed, writeSeed } from "./run-seed.js";

@@ -1,8 +1,7 @@
 /** Detects real I/O in explored code. Simulated time waits for it, and a failed run reports it, because it is non-deterministic. */
 import { createHook } from "node:async_hooks";
-import { realClock } from "@skein/kernel";
+import { onComputation, type PoolJobs, realClock } from "@skein/kernel";
 import { Machine } from "../machine.js";
-import { onComputation, type PoolJobs } from "./pool-jobs.js";
 
 /** The names of I/O requests in `process.getActiveResourcesInfo()`. `CloseReq` closes a `FileHandle`. Async hooks have other names. */
 const IO_REQUESTS = new Set([

@@ -4,9 +4,9 @@ import { scryptSync } from "node:crypto";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createGunzip, gzipSync } from "node:zlib";
-import { realClock } from "@skein/kernel";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { watchPoolJobs } from "../src/explore/pool-jobs.js";
+import { watchPoolJobs } from "../src/pool-jobs.js";
+import { realClock } from "../src/real-world.js";
 
 it("a read counts until it ends, also if it starts on a simulated node whose clock is far behind", async () => {
 	const jobs = watchPoolJobs();

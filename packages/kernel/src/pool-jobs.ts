@@ -2,8 +2,8 @@
  * Counts the jobs of libuv's thread pool that `process.getActiveResourcesInfo()` leaves out: those of zlib and crypto, and `readFile`,
  * `writeFile`, `appendFile` and `cp`. It also counts the reads of `openAsBlob`, which Node goes on listing after their end.
  */
-import { createHook, executionAsyncResource } from "node:async_hooks";
-import { platform, realNow } from "@skein/kernel";
+import { platform } from "./platform.js";
+import { realNow } from "./real-world.js";
 
 /** A job that the permission model refuses never calls back. The rest of a large file takes requests that Node lists. */
 const MAX_JOB_MS = 10_000;
@@ -20,6 +20,7 @@ export function watchPoolJobs(): PoolJobs {
 	const jobs = new Map<number, number>();
 	/** The other requests. The read of a blob calls back in its reader, and not under its own id. */
 	const others = new Map<number, number>();
+	const { createHook, executionAsyncResource } = process.getBuiltinModule("node:async_hooks");
 	const hook = createHook({
 		trackPromises: false,
 		init(id, type, _trigger, resource) {
