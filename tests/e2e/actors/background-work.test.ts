@@ -108,3 +108,21 @@ it("the time limit for a native addon does not cut off the reading of files in t
 	const body = `void repeat(() => readFile("app.js"), 13_000).then(() => this.release("export {}")); ${hold}`;
 	expect(await runInBackground(body)).toEqual({ code: 0, stderr: "", notes: ["done", "done", "disposed"] });
 });
+
+it("a program ends if its actors run in the main thread, as they do under a debugger", async () => {
+	using project = userProject({
+		"app.js": `import { actor, spawnActor } from "skein";
+export class Idle {
+	start() {}
+	[Symbol.dispose]() {
+		console.log("disposed");
+	}
+}
+actor(Idle);
+await spawnActor(Idle).start();`,
+	});
+	expect(await project.skein("run", "--inspect=127.0.0.1:0", "app.js")).toMatchObject({
+		code: 0,
+		stdout: "disposed\n",
+	});
+});

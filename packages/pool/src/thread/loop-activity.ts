@@ -4,7 +4,7 @@
  * `process.getActiveResourcesInfo()` leaves out most jobs of libuv's thread pool: whole files, zlib, crypto and native addons. So the
  * thread unreferences its ports, and sees whether Node emits `beforeExit`. If not, a diagnostic report says why.
  */
-import { isMainThread, MessagePort, type Worker } from "node:worker_threads";
+import { MessagePort, type Worker } from "node:worker_threads";
 import { globalSlot, platform, realClock } from "@skein/kernel";
 
 /**
@@ -25,10 +25,11 @@ const PROBE_MS = 5;
 /** `guard-preloads.cts` adds the workers that preloaded modules start. */
 const workers: Set<Worker> = globalSlot("skein.nested-workers", () => new Set());
 /** Sessions share a probe. A second one would hide the listener that keeps the thread from ending. */
-const probe: { result?: Promise<LoopActivity> } = globalSlot("skein.loop-probe", () => ({}));
+const probe: { isPoolThread?: true; result?: Promise<LoopActivity> } = globalSlot("skein.loop-probe", () => ({}));
 
-/** Called in a worker thread before it loads the program's modules. */
+/** Called in a thread of the pool before it loads the program's modules. */
 export function trackWorkers(): void {
+	probe.isPoolThread = true;
 	process.on("worker", (worker: Worker) => {
 		workers.add(worker);
 		worker.once("exit", () => workers.delete(worker));
@@ -40,8 +41,10 @@ const isPassive = (kind: string): boolean => kind === "MessagePort" || kind === 
 
 /** Must not be called from `setImmediate`, which keeps the loop alive until it has returned. */
 export async function findLoopActivity(): Promise<LoopActivity> {
+	// Any other thread is the program's own, which asks only after `beforeExit`, and is kept alive while it asks.
+	if (probe.isPoolThread !== true) return "idle";
 	if (!process.getActiveResourcesInfo().every(isPassive)) return "busy";
-	if (isMainThread || platform.isBun || platform.isDeno) return "idle";
+	if (platform.isBun || platform.isDeno) return "idle";
 	probe.result ??= probeLoop();
 	return probe.result;
 }
