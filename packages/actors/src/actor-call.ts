@@ -69,8 +69,8 @@ export type ActorHead =
 	| readonly ["doubt", session: string, duration: number, actor?: string | undefined]
 	/** Asks what would be lost if the node stopped now. The response is an `Unsaved`. */
 	| readonly ["unsaved", session: string]
-	/** Asks whether those actors are idle, so that a program that has finished may stop them. */
-	| readonly ["rests", session: string]
+	/** Asks whether those actors are idle, so that a program that has finished may stop them. The response is a boolean, or an `IdleMark`. */
+	| readonly ["rests", session: string, takesMark?: boolean]
 	/** Waits until the actors of the session have handled the messages that they have now. */
 	| readonly ["handled", session: string]
 	/** The node stops soon: the idle actors of the session save their changes, and stay. */
@@ -87,6 +87,9 @@ export type ActorHead =
 			isLastNode?: boolean,
 			delay?: number,
 	  ];
+
+/** False if the actors are busy. A number changes with each message to a spawned actor. Threads of 0.3.0 respond with true instead. */
+export type IdleMark = number | boolean;
 
 export type NewActor = readonly [id: string, mayRestart: boolean, ...args: unknown[]];
 

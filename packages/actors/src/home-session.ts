@@ -6,7 +6,7 @@ import type { Clock } from "@skein/kernel";
 import type { AnyFunction, RegisteredFunction } from "@skein/registry";
 import type { Placer } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
-import type { ActorEntry, ActorExit, SentExit, Unsaved } from "./actor-call.js";
+import type { ActorEntry, ActorExit, IdleMark, SentExit, Unsaved } from "./actor-call.js";
 import { endThread, hostActors } from "./host-actor.js";
 import { MakeBatches } from "./make-batches.js";
 
@@ -82,9 +82,10 @@ export class HomeSession<A> {
 	}
 
 	/** Threads older than 0.3.0 do not know this request. Their actors may be busy. */
-	async isIdle(): Promise<boolean> {
-		const response = await this.#calls.spawnFn(this.#options.entry.fn as ActorEntry, ["rests", this.id]).outcome();
-		return response.status === "ok" && response.value === true;
+	async findIdleMark(): Promise<IdleMark> {
+		const entry = this.#options.entry.fn as ActorEntry;
+		const response = await this.#calls.spawnFn(entry, ["rests", this.id, true]).outcome();
+		return response.status === "ok" && ((response.value as IdleMark | undefined) ?? false);
 	}
 
 	async leave(): Promise<Unsaved | undefined> {

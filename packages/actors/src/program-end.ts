@@ -11,7 +11,7 @@
 import { exploreWatch, isExitOnly, KeepAlive, realClock, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { warnOfTellsAtExit } from "@skein/runtime/seam";
-import { describeUnknown, sumUnsaved, UNKNOWN_UNSAVED, type Unsaved } from "./actor-call.js";
+import { describeUnknown, type IdleMark, sumUnsaved, UNKNOWN_UNSAVED, type Unsaved } from "./actor-call.js";
 import type { HostedSessions } from "./host-actor.js";
 
 /** The actors of the program in one thread. */
@@ -88,14 +88,21 @@ export class ProgramEnd {
 	}
 }
 
+/** The timers of keyed actors, which keep no program alive, may send messages between any two rounds. */
+const MAX_IDLE_ROUNDS = 5;
+
 /**
- * All threads are asked at once, so that their time limits for native addons run concurrently. But a thread that responds late may have
- * passed work to one that has responded, so they are then asked again, in turn.
+ * A thread may pass work to one that has already responded. So all are asked again, and if none has had a message in between, they were all
+ * idle at one moment.
  */
-export async function areIdle(sessions: readonly { isIdle(): Promise<boolean> }[]): Promise<boolean> {
-	if (sessions.length > 1 && (await Promise.all(sessions.map((session) => session.isIdle()))).includes(false))
-		return false;
-	for (const session of sessions) if (!(await session.isIdle())) return false;
+export async function areIdle(sessions: readonly { findIdleMark(): Promise<IdleMark> }[]): Promise<boolean> {
+	let before: IdleMark[] = [];
+	for (let round = 0; round < MAX_IDLE_ROUNDS; round += 1) {
+		const marks = await Promise.all(sessions.map((session) => session.findIdleMark()));
+		if (marks.includes(false)) return false;
+		if (marks.length < 2 || marks.every((mark, at) => mark === before[at])) break;
+		before = marks;
+	}
 	return true;
 }
 

@@ -116,7 +116,7 @@ function handleRequest(
 		case "stay":
 			return runSession(task, head);
 		case "rests":
-			return sessionsOf(task).get(head[1])?.isIdle();
+			return sessionsOf(task).get(head[1])?.findIdleMark(head[2]);
 		case "handled":
 			return awaitMessages(sessionsOf(task).get(head[1]), task);
 		case "save":

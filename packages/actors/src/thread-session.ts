@@ -7,6 +7,7 @@ import type { RunningTask } from "@skein/runtime/seam";
 import {
 	type ActorEnd,
 	type EvacuationOptions,
+	type IdleMark,
 	type LeaveMode,
 	MAX_CONCURRENT_MOVES,
 	type SentExit,
@@ -48,6 +49,8 @@ export class ThreadSession implements CellOwner {
 	#idleMoved: Promise<void> | undefined;
 	/** The number of actors that have ended with their program and had unsaved changes, which `leave` has not reported yet. */
 	#discarded = 0;
+	/** The highest `lastMessage` that was noted of a spawned actor. */
+	#lastMessage = 0;
 
 	constructor(home: string, key: number, task: RunningTask, queuedTells?: SharedArrayBuffer) {
 		this.queuedTells = queuedTells && new Int32Array(queuedTells);
@@ -66,6 +69,7 @@ export class ThreadSession implements CellOwner {
 	ended(cell: ActorCell, end: ActorEnd | undefined, next?: NextCell): void {
 		if (this.#all.get(cell.id) === cell) this.#all.delete(cell.id);
 		this.#cells.delete(cell);
+		this.#noteMessages(cell);
 		const leaves = this.#dismissed.delete(cell) || this.#isLeaving;
 		if (next !== undefined) this.add(next.cell);
 		// A replacement is logged as an event of the node. The error of a first start goes to the callers.
@@ -128,14 +132,18 @@ export class ThreadSession implements CellOwner {
 		}
 	}
 
-	/**
-	 * True if no actor from `spawnActor` has a message or a timer, and nothing in this thread would keep a program alive, such as a server.
-	 */
-	async isIdle(): Promise<boolean> {
+	/** False if an actor from `spawnActor` has a message or a timer, or something in this thread would keep a program alive. */
+	async findIdleMark(takesMark = false): Promise<IdleMark> {
 		// A method that has just returned may have left work in `process.nextTick`, as `server.listen` does.
 		await wait(this.#task.clock, 0);
 		const isBusy = (cell: ActorCell): boolean => identityOf(cell.id) === undefined && (!cell.isIdle || cell.timers > 0);
-		return !(await this.#background.isPending(() => this.#cells.values().some(isBusy)));
+		if (await this.#background.isPending(() => this.#cells.values().some(isBusy))) return false;
+		for (const cell of this.#cells) this.#noteMessages(cell);
+		return takesMark ? this.#lastMessage : true;
+	}
+
+	#noteMessages({ id, lastMessage }: ActorCell): void {
+		if (identityOf(id) === undefined) this.#lastMessage = Math.max(this.#lastMessage, lastMessage);
 	}
 
 	/** @param id undefined means all actors */

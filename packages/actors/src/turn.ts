@@ -28,6 +28,8 @@ interface TurnOwner<T> {
 	/** @internal */
 	readonly outcome: ActorEnd | undefined;
 	hasHandledMessage: boolean;
+	/** @internal */
+	lastMessage: number;
 	end(end: ActorEnd): void;
 	stopping(turn: T): void;
 }
@@ -56,6 +58,7 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 		this.chain = chain;
 		messages += 1;
 		this.number = messages;
+		cell.lastMessage = messages;
 		task.heir = this;
 	}
 

@@ -59,18 +59,14 @@ it("a request that is cancelled with the runtime does not make the last count un
 	expect(hosted.discarded).toEqual({ states: 1 });
 });
 
-it.each(["before", "after"])(
-	"a program is not idle if a slow thread passes work to one that is listed %s it",
-	async (order) => {
-		let hasWork = false;
-		const consumer = { isIdle: async () => !hasWork };
-		const producer = {
-			async isIdle() {
-				await Promise.resolve();
-				hasWork = true;
-				return true;
-			},
-		};
-		expect(await areIdle(order === "before" ? [consumer, producer] : [producer, consumer])).toBe(false);
-	},
-);
+it.each([
+	["has been idle between two requests", [0, 0], true],
+	["is of 0.3.0, and idle", [true, true], true],
+	["is busy", [false, false], false],
+	["has got work since it responded", [7, false], false],
+	["has handled a message since it responded, whose work comes back to it", [7, 8, false], false],
+	["handles a message between any two requests, but is never busy", [1, 2, 3, 4, 5, false], true],
+])("whether a program is idle if one of its threads %s", async (_, marks, isIdle) => {
+	const sessions = [{ findIdleMark: async () => 3 }, { findIdleMark: async () => marks.shift()! }];
+	expect(await areIdle(sessions)).toBe(isIdle);
+});

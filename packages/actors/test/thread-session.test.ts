@@ -1,6 +1,7 @@
-import type { RunningTask } from "@skein/runtime/seam";
+import { realClock } from "@skein/kernel";
+import { findLoopActivity, type RunningTask } from "@skein/runtime/seam";
 import { expect, it, onTestFinished, vi } from "vitest";
-import type { ActorCell } from "../src/actor-cell.js";
+import { ActorCell, ActorTurn } from "../src/actor-cell.js";
 import { ThreadSession } from "../src/thread-session.js";
 
 // These register functions whose ids the installed package has taken.
@@ -8,6 +9,10 @@ vi.mock("../src/identity/sent-tells.js", () => ({ findTellsLeft: () => undefined
 vi.mock("../src/identity/move-out.js", () => ({}));
 vi.mock("../src/pending-tells.js", () => ({}));
 vi.mock("../src/describe-cells.js", () => ({ cellsOn: () => new Map() }));
+vi.mock("@skein/runtime/seam", async (original) => ({
+	...(await original<object>()),
+	findLoopActivity: vi.fn(async () => "idle"),
+}));
 
 it("an exit that is queued when the node's grace period nears its end still reaches the home", async () => {
 	const stopping = new AbortController();
@@ -21,10 +26,25 @@ it("an exit that is queued when the node's grace period nears its end still reac
 });
 
 it("a thread is not idle if a method has left the start of a server to the next tick", async () => {
-	const resources = vi.spyOn(process, "getActiveResourcesInfo").mockReturnValue(["MessagePort"]);
-	onTestFinished(() => resources.mockRestore());
-	const session = new ThreadSession("a", 0, {} as RunningTask);
-	expect(await session.isIdle()).toBe(true);
-	process.nextTick(() => resources.mockReturnValue(["MessagePort", "TCPServerWrap"]));
-	expect(await session.isIdle()).toBe(false);
+	onTestFinished(() => void vi.mocked(findLoopActivity).mockResolvedValue("idle"));
+	const session = new ThreadSession("a", 0, { clock: realClock } as RunningTask);
+	expect(await session.findIdleMark()).toBe(true);
+	process.nextTick(() => vi.mocked(findLoopActivity).mockResolvedValue("busy"));
+	expect(await session.findIdleMark()).toBe(false);
+});
+
+it("the mark of a thread changes with each message to a spawned actor, also one that has ended since", async () => {
+	const task = { clock: realClock, node: "a" } as RunningTask;
+	const stay = new ThreadSession("a", 0, task);
+	const cell = new ActorCell({ id: "a/1", name: "Cart", node: "a", generation: 1, of: class {}, stay });
+	stay.add(cell);
+	const marks = [await stay.findIdleMark(true), await stay.findIdleMark(true)];
+	new ActorTurn(cell, task);
+	marks.push(await stay.findIdleMark(true));
+	new ActorTurn(cell, task);
+	stay.ended(cell, undefined);
+	marks.push(await stay.findIdleMark(true));
+	expect(marks.map((mark) => marks.indexOf(mark))).toEqual([0, 0, 2, 3]);
+	// A program of 0.3.0 asks without the flag.
+	expect(await stay.findIdleMark()).toBe(true);
 });
