@@ -88,22 +88,14 @@ export class ProgramEnd {
 	}
 }
 
-/** The timers of keyed actors, which keep no program alive, may send messages between any two rounds. */
-const MAX_IDLE_ROUNDS = 5;
-
 /**
- * A thread may pass work to one that has already responded. So all are asked again, and if none has had a message in between, they were all
+ * A thread may pass work to one that has already responded. So all are asked twice, and if none has had a message in between, they were all
  * idle at one moment.
  */
 export async function areIdle(sessions: readonly { findIdleMark(): Promise<IdleMark> }[]): Promise<boolean> {
-	let before: IdleMark[] = [];
-	for (let round = 0; round < MAX_IDLE_ROUNDS; round += 1) {
-		const marks = await Promise.all(sessions.map((session) => session.findIdleMark()));
-		if (marks.includes(false)) return false;
-		if (marks.length < 2 || marks.every((mark, at) => mark === before[at])) break;
-		before = marks;
-	}
-	return true;
+	const ask = (): Promise<IdleMark[]> => Promise.all(sessions.map((session) => session.findIdleMark()));
+	const marks = await ask();
+	return !marks.includes(false) && (sessions.length < 2 || (await ask()).every((mark, at) => mark === marks[at]));
 }
 
 export async function endSessions(
