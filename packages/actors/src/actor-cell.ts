@@ -88,8 +88,8 @@ export class ActorCell {
 	isStarting = false;
 	/** True once a call, a `tell` or a stream has started that the actor has not sent to itself. */
 	hasHandledMessage = false;
-	/** @internal The number of its latest turn. */
-	lastMessage = 0;
+	/** @internal The number of the latest call or message that it has sent. */
+	lastCall = 0;
 	/** Only keyed actors have one. */
 	idle: IdleWatch | undefined = undefined;
 	/** When a keyed actor got its last message. `actors.maxActive` does not end it before this time. Undefined without that limit. */

@@ -49,8 +49,8 @@ export class ThreadSession implements CellOwner {
 	#idleMoved: Promise<void> | undefined;
 	/** The number of actors that have ended with their program and had unsaved changes, which `leave` has not reported yet. */
 	#discarded = 0;
-	/** The highest `lastMessage` that was noted of a spawned actor. */
-	#lastMessage = 0;
+	/** The highest `lastCall` that was noted of a spawned actor. */
+	#lastCall = 0;
 
 	constructor(home: string, key: number, task: RunningTask, queuedTells?: SharedArrayBuffer) {
 		this.queuedTells = queuedTells && new Int32Array(queuedTells);
@@ -69,7 +69,7 @@ export class ThreadSession implements CellOwner {
 	ended(cell: ActorCell, end: ActorEnd | undefined, next?: NextCell): void {
 		if (this.#all.get(cell.id) === cell) this.#all.delete(cell.id);
 		this.#cells.delete(cell);
-		this.#noteMessages(cell);
+		this.#noteCalls(cell);
 		const leaves = this.#dismissed.delete(cell) || this.#isLeaving;
 		if (next !== undefined) this.add(next.cell);
 		// A replacement is logged as an event of the node. The error of a first start goes to the callers.
@@ -138,12 +138,12 @@ export class ThreadSession implements CellOwner {
 		await wait(this.#task.clock, 0);
 		const isBusy = (cell: ActorCell): boolean => identityOf(cell.id) === undefined && (!cell.isIdle || cell.timers > 0);
 		if (await this.#background.isPending(() => this.#cells.values().some(isBusy))) return false;
-		for (const cell of this.#cells) this.#noteMessages(cell);
-		return takesMark ? this.#lastMessage : true;
+		for (const cell of this.#cells) this.#noteCalls(cell);
+		return takesMark ? this.#lastCall : true;
 	}
 
-	#noteMessages({ id, lastMessage }: ActorCell): void {
-		if (identityOf(id) === undefined) this.#lastMessage = Math.max(this.#lastMessage, lastMessage);
+	#noteCalls({ id, lastCall }: ActorCell): void {
+		if (identityOf(id) === undefined) this.#lastCall = Math.max(this.#lastCall, lastCall);
 	}
 
 	/** @param id undefined means all actors */

@@ -1,10 +1,13 @@
 /** One message of an actor. The task that runs it refers to this object, so that an error which comes later finds its actor. */
 import type { RunningTask, TaskOwner } from "@skein/runtime/seam";
 import type { ActorEnd, CallChain } from "./actor-call.js";
+import { identityOf } from "./identity/identity.js";
 import { runWithin, toPromise } from "./message-limits.js";
 
 /** The number of messages that all actors of this thread have received. */
 let messages = 0;
+/** The number of calls and messages that they have sent. */
+let calls = 0;
 
 export type ActorMethod = (...args: unknown[]) => unknown;
 
@@ -29,7 +32,7 @@ interface TurnOwner<T> {
 	readonly outcome: ActorEnd | undefined;
 	hasHandledMessage: boolean;
 	/** @internal */
-	lastMessage: number;
+	lastCall: number;
 	end(end: ActorEnd): void;
 	stopping(turn: T): void;
 }
@@ -58,13 +61,23 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 		this.chain = chain;
 		messages += 1;
 		this.number = messages;
-		cell.lastMessage = messages;
 		task.heir = this;
 	}
 
 	/** @internal */
 	get isAlive(): boolean {
 		return this.cell.outcome === undefined;
+	}
+
+	/** @internal */
+	onCall(): void {
+		calls += 1;
+		this.cell.lastCall = calls;
+	}
+
+	/** @internal */
+	get isKeyed(): boolean {
+		return identityOf(this.cell.id) !== undefined;
 	}
 
 	get hasCaller(): boolean {

@@ -64,7 +64,7 @@ it.each([
 	["is of 0.3.0, and idle", [true, true], true],
 	["is busy", [false, false], false],
 	["has got work since it responded", [7, false], false],
-	["has handled a message since it responded, and may have passed it on", [7, 8], false],
+	["has sent a message since it responded", [7, 8], false],
 ])("whether a program is idle if one of its threads %s", async (_, marks, isIdle) => {
 	const sessions = [{ findIdleMark: async () => 3 }, { findIdleMark: async () => marks.shift()! }];
 	expect(await areIdle(sessions)).toBe(isIdle);

@@ -33,15 +33,18 @@ it("a thread is not idle if a method has left the start of a server to the next 
 	expect(await session.findIdleMark()).toBe(false);
 });
 
-it("the mark of a thread changes with each message to a spawned actor, also one that has ended since", async () => {
+it("the mark of a thread changes with each message from a spawned actor, also one that has ended since", async () => {
 	const task = { clock: realClock, node: "a" } as RunningTask;
 	const stay = new ThreadSession("a", 0, task);
 	const cell = new ActorCell({ id: "a/1", name: "Cart", node: "a", generation: 1, of: class {}, stay });
 	stay.add(cell);
-	const marks = [await stay.findIdleMark(true), await stay.findIdleMark(true)];
+	const marks = [await stay.findIdleMark(true)];
+	// It only receives this one, perhaps from the timer of a keyed actor.
 	new ActorTurn(cell, task);
 	marks.push(await stay.findIdleMark(true));
-	new ActorTurn(cell, task);
+	new ActorTurn(cell, task).onCall();
+	marks.push(await stay.findIdleMark(true));
+	new ActorTurn(cell, task).onCall();
 	stay.ended(cell, undefined);
 	marks.push(await stay.findIdleMark(true));
 	expect(marks.map((mark) => marks.indexOf(mark))).toEqual([0, 0, 2, 3]);

@@ -25,11 +25,14 @@ const PROBE_MS = 5;
 /** `guard-preloads.cts` adds the workers that preloaded modules start. */
 const workers: Set<Worker> = globalSlot("skein.nested-workers", () => new Set());
 /** Sessions share a probe. A second one would hide the listener that keeps the thread from ending. */
-const probe: { isPoolThread?: true; result?: Promise<LoopActivity> } = globalSlot("skein.loop-probe", () => ({}));
+const probe: { hasCalls?: () => boolean; result?: Promise<LoopActivity> } = globalSlot("skein.loop-probe", () => ({}));
 
-/** Called in a thread of the pool before it loads the program's modules. */
-export function trackWorkers(): void {
-	probe.isPoolThread = true;
+/**
+ * Called in a thread of the pool before it loads the program's modules.
+ * @param hasCalls whether the thread waits for calls that it has made, which its event loop does not show
+ */
+export function watchLoop(hasCalls: () => boolean): void {
+	probe.hasCalls = hasCalls;
 	process.on("worker", (worker: Worker) => {
 		workers.add(worker);
 		worker.once("exit", () => workers.delete(worker));
@@ -39,11 +42,13 @@ export function trackWorkers(): void {
 /** Node lists the request of a blob's read for ever, because it keeps that for the next read. */
 const isPassive = (kind: string): boolean => kind === "MessagePort" || kind === "FileHandleReadWrap";
 
+const isBusy = (): boolean => probe.hasCalls!() || !process.getActiveResourcesInfo().every(isPassive);
+
 /** Must not be called from `setImmediate`, which keeps the loop alive until it has returned. */
 export async function findLoopActivity(): Promise<LoopActivity> {
 	// Any other thread is the program's own, which asks only after `beforeExit`, and is kept alive while it asks.
-	if (probe.isPoolThread !== true) return "idle";
-	if (!process.getActiveResourcesInfo().every(isPassive)) return "busy";
+	if (probe.hasCalls === undefined) return "idle";
+	if (isBusy()) return "busy";
 	if (platform.isBun || platform.isDeno) return "idle";
 	probe.result ??= probeLoop();
 	return probe.result;
@@ -65,7 +70,7 @@ function probeLoop(): Promise<LoopActivity> {
 			process.off("beforeExit", onIdle);
 			for (const listener of listeners) process.on("beforeExit", listener);
 		};
-		const onIdle = (): void => end(() => "idle");
+		const onIdle = (): void => end(() => (isBusy() ? "busy" : "idle"));
 		const timer = realClock.schedule(PROBE_MS, () => end(explainLiveLoop));
 		process.removeAllListeners("beforeExit").on("beforeExit", onIdle);
 		for (const port of ports) port.unref();
@@ -73,7 +78,7 @@ function probeLoop(): Promise<LoopActivity> {
 }
 
 function explainLiveLoop(): LoopActivity {
-	if (!process.getActiveResourcesInfo().every(isPassive)) return "busy";
+	if (isBusy()) return "busy";
 	// A report blocks this thread until each of its workers has added a part, which one in a system call may never do.
 	if (workers.size > 0) return "held";
 	return reportHandles().some(({ is_active, is_referenced }) => is_active && is_referenced) ? "held" : "busy";

@@ -70,6 +70,10 @@ export interface TaskOwner {
 	inherit(error: unknown): void;
 	/** Called when the task was asked to stop. */
 	stopping?(): void;
+	/** @internal Called when the task, or code that it has left behind, makes a call. */
+	onCall?(): void;
+	/** @internal True for a keyed actor. */
+	readonly isKeyed?: boolean;
 }
 
 /** The streams of a task. */

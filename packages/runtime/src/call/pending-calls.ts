@@ -117,16 +117,9 @@ export class PendingCalls {
 		for (const [id, due] of this.#overdue) if (due === link && this.#overdue.delete(id)) this.#table.free(id);
 	}
 
-	/** @internal Keeps the process alive as a call does, until `release`. Calls in a row then need not toggle the timer. */
-	hold(): void {
-		this.#awaited += 1;
-		if (this.#awaited === 1) this.#alive.hold();
-	}
-
-	/** @internal */
-	release(): void {
-		this.#awaited -= 1;
-		if (this.#awaited === 0) this.#alive.release();
+	/** @internal Turns off K1, for a thread that lives until it is terminated. Its calls then need not toggle a timer. */
+	unref(): void {
+		this.#alive.close();
 	}
 
 	values(): OutgoingCall[] {

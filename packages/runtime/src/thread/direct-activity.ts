@@ -10,7 +10,6 @@ import { describeFailure } from "../call/call-log.js";
 import { bucketOf } from "../call/call-statistics.js";
 import type { CountedCalls, FinalStatus } from "../call/ended-call.js";
 import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
-import type { PendingCalls } from "../call/pending-calls.js";
 
 /** The payload of a frame of the kind `directCalls`. */
 export interface DirectReport {
@@ -27,8 +26,6 @@ const REPORT_MS = 20;
 
 type Counting = { -readonly [Field in keyof CountedCalls]: CountedCalls[Field] };
 
-type Hold = Pick<PendingCalls, "hold" | "release">;
-
 const STATUSES: readonly FinalStatus[] = ["ok", "threw", "cancelled", "lost"];
 
 export class DirectActivity {
@@ -38,7 +35,6 @@ export class DirectActivity {
 	readonly #tasks: DirectTasks | undefined;
 	readonly #clock: Clock;
 	readonly #ended = new Map<number, Counting>();
-	readonly #alive: Hold | undefined;
 	/** The entry of `#ended` that was used last, and its key. */
 	#last: Counting | undefined;
 	#lastKey = -1;
@@ -47,10 +43,8 @@ export class DirectActivity {
 	#isBusy = false;
 	#isScheduled = false;
 
-	/** @param alive is held while the thread is busy. Absent in the main thread, whose exit it must not delay */
-	constructor(server: ChannelServer, tells: TellCounter, clock: Clock, alive?: Hold) {
+	constructor(server: ChannelServer, tells: TellCounter, clock: Clock) {
 		this.tells = tells;
-		this.#alive = alive;
 		this.#server = server;
 		this.#tasks = server.direct?.tasks;
 		this.#clock = clock;
@@ -62,7 +56,6 @@ export class DirectActivity {
 		if (!this.#isScheduled) this.#schedule();
 		if (this.#isBusy) return;
 		this.#isBusy = true;
-		this.#alive?.hold();
 		this.#server.beforeReplies?.(() => this.flush());
 		this.#tasks!.beginWatch();
 		this.#tasks!.watch(Number.POSITIVE_INFINITY);
@@ -127,10 +120,7 @@ export class DirectActivity {
 			this.#server.direct?.inbox.poll();
 			this.#isScheduled = false;
 			this.#hasTells = this.tells.open > 0;
-			if (this.#isBusy && this.#open === 0) {
-				this.#alive?.release();
-				this.#tasks!.endWatch();
-			}
+			if (this.#isBusy && this.#open === 0) this.#tasks!.endWatch();
 			this.#isBusy = this.#open > 0;
 			this.#report();
 		});

@@ -11,13 +11,14 @@ import {
 	serveChannel,
 	TellCounter,
 	threadValues,
-	trackWorkers,
+	watchLoop,
 } from "@skein/pool/thread";
 import { adoptBarFlag } from "../map/progress-flag.js";
 import { setThreadSpawner } from "../spawn.js";
 import { Spawner } from "../spawner.js";
 import { openTracing } from "../trace/open-tracing.js";
 import { offerRings } from "./serve-ring.js";
+import type { TaskCall } from "./task-call.js";
 import { ThreadCaller } from "./thread-caller.js";
 
 /** The pool calls this once. It returns the thread's id. */
@@ -39,6 +40,7 @@ export function openWorkerChannel(opening: ChannelOpening): number {
 	spawner.configure(opening.functions);
 	setThreadSpawner(spawner);
 	outliveErrors();
-	trackWorkers();
+	caller.pending.unref();
+	watchLoop(() => caller.pending.values().some(({ record }) => (record as TaskCall).holdsProgram));
 	return threadId;
 }

@@ -1,6 +1,7 @@
 /** What a thread records of each call that it has made, until the call has an outcome. */
 import { type Frame, NO_CALL, SkeinError, setFrameOrigin } from "@skein/kernel";
-import { type RunningTask, type TaskWaits, waitsOf } from "@skein/pool/thread";
+import { type RunningTask, type TaskOwner, type TaskWaits, waitsOf } from "@skein/pool/thread";
+import { isTell } from "../call/is-tell.js";
 import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
 
 /**
@@ -53,6 +54,7 @@ export class TaskCall {
 	/** Set while the task that has made the call counts as waiting for it. */
 	#waits: TaskWaits | undefined;
 	readonly #caller: CallSettler;
+	readonly #owner: TaskOwner | undefined;
 
 	/** @param maker the task that makes the call. A direct one takes no slot of the node, which a wait would free */
 	constructor(call: OutgoingCall, caller: CallSettler, maker: RunningTask | undefined) {
@@ -60,6 +62,13 @@ export class TaskCall {
 		this.#caller = caller;
 		this.#waits = maker?.direct === undefined ? waitsOf(maker) : undefined;
 		this.#waits?.change(1);
+		this.#owner = maker?.heir;
+		this.#owner?.onCall?.();
+	}
+
+	/** Whether a finished program waits for the call before it stops its actors. */
+	get holdsProgram(): boolean {
+		return !this.call.plan.background && !(this.#owner?.isKeyed === true && isTell(this.call));
 	}
 
 	/** From now on the call is aborted with this task. */

@@ -58,7 +58,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	placer: HandleOwner["placer"] = undefined;
 	begin: HandleOwner["begin"] = undefined;
 	readonly node: string | undefined;
-	readonly #pending: PendingCalls;
+	readonly pending: PendingCalls;
 	readonly #encoder: CallEncoder;
 	readonly #defined: boolean[] = [];
 	readonly #ofRuns = new Map<OutgoingCall, RunCall>();
@@ -71,7 +71,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	constructor(origin: number, streams: StreamWindow, clock: Clock = callClock, node?: string) {
 		this.node = node;
 		this.clock = clock;
-		this.#pending = new PendingCalls(clock, (call) => this.#expire(call));
+		this.pending = new PendingCalls(clock, (call) => this.#expire(call));
 		this.origin = origin;
 		this.streams = streams;
 		this.maps = new MapReports(clock, (frame) => this.#server!.send(frame));
@@ -84,7 +84,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		sharedInResults.hold = holdInside;
 		const { clock, node } = this;
 		if (node === undefined || tells === undefined) return;
-		const activity = new DirectActivity(server, tells, clock, rings && this.#pending);
+		const activity = new DirectActivity(server, tells, clock);
 		this.#activity = activity;
 		if (server.direct === undefined) return;
 		const encode = (call: OutgoingCall, args: readonly unknown[]): Frame => this.#encodeDirect(call, args);
@@ -99,7 +99,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 
 	/** No reply comes any more, so the pending calls must not keep the process alive. A worker thread is terminated instead. */
 	close(): void {
-		this.#pending.close();
+		this.pending.close();
 	}
 
 	start(call: OutgoingCall, args: readonly unknown[], time?: number): void {
@@ -112,7 +112,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 			this.#server!.send(definitionOf(call.entry));
 			this.#defined[call.entry.index] = true;
 		}
-		this.#pending.add(call, now);
+		this.pending.add(call, now);
 		const record = new TaskCall(call, this, parent);
 		call.record = record;
 		const isOfRun = (parent?.fence !== undefined || parent?.isForRun === true) && call.entry.service === undefined;
@@ -162,7 +162,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	onReply(frame: Frame): void {
 		// An earlier reply may be in a ring.
 		this.#server!.direct?.inbox.poll();
-		const call = this.#pending.get(frameCall(frame.view, frame.start));
+		const call = this.pending.get(frameCall(frame.view, frame.start));
 		if (call === undefined) return;
 		recordOf(call)!.route?.refresh?.();
 		const kind = frameKind(frame.view, frame.start);
@@ -260,7 +260,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	#remove(call: OutgoingCall): void {
 		const record = recordOf(call);
 		if (record === undefined) return;
-		this.#pending.remove(call);
+		this.pending.remove(call);
 		call.record = undefined;
 		record.arrived();
 		record.ended();
