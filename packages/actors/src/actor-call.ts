@@ -88,7 +88,7 @@ export type ActorHead =
 			delay?: number,
 	  ];
 
-/** False if the actors are busy. A number changes with each call or message from a spawned actor. Threads of 0.3.0 respond with true instead. */
+/** False if the actors are busy. A number changes when a spawned actor has received a message and then sends something. Threads of 0.3.0 respond with true instead. */
 export type IdleMark = number | boolean;
 
 export type NewActor = readonly [id: string, mayRestart: boolean, ...args: unknown[]];

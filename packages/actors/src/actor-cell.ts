@@ -88,7 +88,9 @@ export class ActorCell {
 	isStarting = false;
 	/** True once a call, a `tell` or a stream has started that the actor has not sent to itself. */
 	hasHandledMessage = false;
-	/** @internal The number of the latest call or message that it has sent. */
+	/** @internal The number of the latest message that it has received. */
+	lastMessage = 0;
+	/** @internal Its `lastMessage` when it last sent something. So an unreferenced timer does not change it with each call. */
 	lastCall = 0;
 	/** Only keyed actors have one. */
 	idle: IdleWatch | undefined = undefined;

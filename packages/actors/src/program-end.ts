@@ -89,8 +89,8 @@ export class ProgramEnd {
 }
 
 /**
- * A thread may pass work to one that has already responded. So all are asked twice, and if no spawned actor has sent anything in
- * between, none has work left. What keyed actors send does not count, because their timers must not keep a program alive.
+ * A thread may pass work to one that has already responded. So all are asked twice, and if no spawned actor has passed work on in
+ * between, none has any left. What keyed actors send does not count, because their timers must not keep a program alive.
  */
 export async function areIdle(sessions: readonly { findIdleMark(): Promise<IdleMark> }[]): Promise<boolean> {
 	const ask = (): Promise<IdleMark[]> => Promise.all(sessions.map((session) => session.findIdleMark()));

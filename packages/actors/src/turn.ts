@@ -6,8 +6,6 @@ import { runWithin, toPromise } from "./message-limits.js";
 
 /** The number of messages that all actors of this thread have received. */
 let messages = 0;
-/** The number of calls and messages that they have sent. */
-let calls = 0;
 
 export type ActorMethod = (...args: unknown[]) => unknown;
 
@@ -31,6 +29,8 @@ interface TurnOwner<T> {
 	/** @internal */
 	readonly outcome: ActorEnd | undefined;
 	hasHandledMessage: boolean;
+	/** @internal */
+	lastMessage: number;
 	/** @internal */
 	lastCall: number;
 	end(end: ActorEnd): void;
@@ -61,6 +61,7 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 		this.chain = chain;
 		messages += 1;
 		this.number = messages;
+		cell.lastMessage = messages;
 		task.heir = this;
 	}
 
@@ -71,8 +72,7 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 
 	/** @internal */
 	onCall(): void {
-		calls += 1;
-		this.cell.lastCall = calls;
+		this.cell.lastCall = this.cell.lastMessage;
 	}
 
 	/** @internal */

@@ -51,3 +51,20 @@ it("the mark of a thread changes with each message from a spawned actor, also on
 	// A program of 0.3.0 asks without the flag.
 	expect(await stay.findIdleMark()).toBe(true);
 });
+
+it("the mark of a thread stays if an idle actor sends again without a new message, as an unreferenced timer does", async () => {
+	const task = { clock: realClock, node: "a" } as RunningTask;
+	const stay = new ThreadSession("a", 0, task);
+	const cell = new ActorCell({ id: "a/1", name: "Cart", node: "a", generation: 1, of: class {}, stay });
+	stay.add(cell);
+	const start = new ActorTurn(cell, task);
+	const send = () => {
+		start.onCall();
+		return stay.findIdleMark(true);
+	};
+	const marks = [await send(), await send()];
+	// This message wakes a loop that the first one has left behind.
+	new ActorTurn(cell, task);
+	marks.push(await send());
+	expect(marks.map((mark) => marks.indexOf(mark))).toEqual([0, 0, 2]);
+});
