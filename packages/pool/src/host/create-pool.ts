@@ -51,7 +51,7 @@ import { OpenCalls } from "./open-calls.js";
 import { type OverdueOwner, OverdueTasks } from "./overdue-tasks.js";
 import { MAX_BACKLOG_US } from "./pick-channel.js";
 import { QueuedCalls } from "./queued-calls.js";
-import { countUnconfirmedTells } from "./thread-tells.js";
+import { countUnconfirmedTells, readIdleStamp } from "./thread-tells.js";
 import { WorkerChannel } from "./worker-channel.js";
 
 export interface PoolOptions extends SupervisorOptions {
@@ -77,6 +77,8 @@ export interface WorkerPool extends Pool {
 	separateKeys(): void;
 	/** @internal The number of tells of its threads that have neither arrived nor failed. Blocked threads count, too. */
 	countUnconfirmedTells(): number;
+	/** @internal Two readings are equal only if no thread had a direct call, a tell or an unread frame in between. */
+	readIdleStamp(): number;
 	/** All pending calls, including those with a key. */
 	open(): readonly PoolCall[];
 	/** Closes the channels and sends no replies, as if the process was killed. Only simulated nodes need this. */
@@ -227,6 +229,10 @@ class ThreadPool implements WorkerPool {
 
 	countUnconfirmedTells(): number {
 		return countUnconfirmedTells(this.#channels.all());
+	}
+
+	readIdleStamp(): number {
+		return readIdleStamp(this.#channels.all());
 	}
 
 	stats(): PoolStats {

@@ -1,5 +1,6 @@
-/** The node's side of the count of each thread's tells (`TellCounter`). */
+/** The node's side of each thread's `TellCounter` and `BusyFlag`. */
 import type { UpcallOrigin } from "@skein/kernel";
+import { readBusyFlag } from "../ring/busy-flag.js";
 import { TellCounter } from "../ring/tell-counter.js";
 import { WorkerChannel } from "./worker-channel.js";
 
@@ -10,3 +11,10 @@ export function confirmTell(origin: UpcallOrigin): void {
 
 export const countUnconfirmedTells = (channels: readonly WorkerChannel[]): number =>
 	channels.reduce((sum, { ring }) => sum + new TellCounter(ring.memory).unconfirmed, 0);
+
+/** Returns NaN unless the threads are idle. The flags are read first, because a thread clears its flag after it has sent everything else. */
+export function readIdleStamp(channels: readonly WorkerChannel[]): number {
+	const stamp = channels.reduce((sum, { ring }) => sum + readBusyFlag(ring.memory), 0);
+	const isIdle = countUnconfirmedTells(channels) === 0 && !channels.some(({ hasUnreadFrames }) => hasUnreadFrames);
+	return isIdle ? stamp : Number.NaN;
+}

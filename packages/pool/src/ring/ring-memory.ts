@@ -20,6 +20,7 @@
  * TURNS reader      how often it has begun to read
  * SENTTELLS reader  how many tells the reading thread has made, less those that have ended without a confirmation from outside it
  * CONFIRMEDTELLS the node and other threads: how many of them they have confirmed (`tell-counter.ts`)
+ * BUSYCHANGES reader how often it has become busy with direct calls, or idle again (`busy-flag.ts`)
  * WATCHAFTER reader 0, or after how many milliseconds of being blocked one of its direct tasks may be overdue
  * OVERDUEAT reader  0, or when the direct task that has not reached its first await is overdue, in seconds of the process
  * CLOSED both       1: the ring takes no more frames. The node sets it when the reading thread has ended; see also `peer-ring.ts`
@@ -41,6 +42,7 @@ export const WORD = {
 	turns: 8,
 	sentTells: 9,
 	confirmedTells: 10,
+	busyChanges: 11,
 	watchAfter: 12,
 	closed: 13,
 	overdueAt: 14,

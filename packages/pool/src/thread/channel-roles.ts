@@ -2,6 +2,7 @@
 import type { Frame } from "@skein/kernel";
 import type { ChannelOpening } from "../channel-messages.js";
 import type { FrameSender } from "../frame-sender.js";
+import type { BusyFlag } from "../ring/busy-flag.js";
 import { CallSlots } from "../ring/call-slots.js";
 import type { DirectInbox } from "./direct-inbox.js";
 import type { DirectTasks } from "./direct-tasks.js";
@@ -11,6 +12,7 @@ export interface ChannelServer {
 	send(frame: Frame): void;
 	/** From now on `hook` is called before a task sends a frame to the node. It replaces an earlier one. */
 	beforeReplies?(hook: () => void): void;
+	readonly busy: BusyFlag;
 	/** Absent if no nested call may stay in the thread. */
 	readonly spawns?: SpawnPort | undefined;
 	/** Absent if all calls of tasks go through the node. */

@@ -29,6 +29,7 @@ import type { ChannelOpening, MemoryRequest, PreloadRequest } from "../channel-m
 import { type Definition, decodeDefinition, decodeJsonFrame } from "../channel-messages.js";
 import { type ChannelMessage, FrameReceiver } from "../frame-receiver.js";
 import { FrameSender } from "../frame-sender.js";
+import { BusyFlag } from "../ring/busy-flag.js";
 import { CallerTable } from "../ring/caller-table.js";
 import { claim, IN_RING, openRing, ringFlags, WORD } from "../ring/ring-memory.js";
 import { RingReader } from "../ring/ring-reader.js";
@@ -54,6 +55,7 @@ export function serveChannel(opening: ChannelOpening, nested: NestedCalls, clock
 }
 
 class Server implements ChannelServer {
+	readonly busy: BusyFlag;
 	readonly direct: ChannelServer["direct"];
 	readonly spawns: SpawnPort | undefined;
 	readonly beforeReplies: (hook: () => void) => void;
@@ -98,7 +100,8 @@ class Server implements ChannelServer {
 		const direct = opening.direct && new DirectTasks(options, opening.direct, watched);
 		// A message may block the thread.
 		const flush = (): void => void this.#sender.flush();
-		this.direct = direct && { tasks: direct, inbox: new DirectInbox(direct, flush), flush };
+		this.busy = new BusyFlag(this.#ring.memory);
+		this.direct = direct && { tasks: direct, inbox: new DirectInbox(direct, this.busy, flush), flush };
 		this.#tasks.kept.poll = () => this.#pollBetweenTurns();
 		this.spawns = openSpawnPort(opening, this.#sender, this.#tasks.kept.poll);
 		this.#isOwnThread = opening.isOwnThread === true;

@@ -6,6 +6,7 @@
  * I3  after TIME_SLICE_MS the event loop gets a turn.
  */
 import { afterMicrotasks, nextTurn } from "@skein/kernel";
+import type { BusyFlag } from "../ring/busy-flag.js";
 import type { DirectTasks } from "./direct-tasks.js";
 import { endThread } from "./outlive-errors.js";
 
@@ -30,6 +31,7 @@ export interface InboxSource {
 export class DirectInbox {
 	readonly sources: Set<InboxSource> = new Set();
 	readonly #direct: DirectTasks;
+	readonly #busy: BusyFlag;
 	readonly #beforeBatch: () => void;
 	#first: Delivery | undefined;
 	#last: Delivery | undefined;
@@ -41,7 +43,8 @@ export class DirectInbox {
 	#sliceEnd: number | undefined;
 	#leftInSlice = 0;
 
-	constructor(direct: DirectTasks, beforeBatch: () => void) {
+	constructor(direct: DirectTasks, busy: BusyFlag, beforeBatch: () => void) {
+		this.#busy = busy;
 		this.#direct = direct;
 		this.#beforeBatch = beforeBatch;
 	}
@@ -59,6 +62,7 @@ export class DirectInbox {
 		this.#size += 1;
 		if (this.#isScheduled) return;
 		this.#isScheduled = true;
+		this.#busy.hold();
 		afterMicrotasks(this.#run);
 	}
 
@@ -88,8 +92,9 @@ export class DirectInbox {
 			this.#shift().deliver();
 		}
 		this.poll();
-		if (this.#size > 0) afterMicrotasks(this.#run);
-		else this.#isScheduled = false;
+		if (this.#size > 0) return void afterMicrotasks(this.#run);
+		this.#isScheduled = false;
+		this.#busy.release();
 	};
 
 	readonly #endSlice = (): void => {

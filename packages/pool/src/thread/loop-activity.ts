@@ -5,7 +5,7 @@
  * thread unreferences its ports, and sees whether Node emits `beforeExit`. If not, a diagnostic report says why.
  */
 import { MessagePort, type Worker } from "node:worker_threads";
-import { globalSlot, platform, realClock } from "@skein/kernel";
+import { globalSlot, platform, realClock, wait } from "@skein/kernel";
 
 /**
  * `busy`: a request is in flight, or there is a server, a timer or the like. `held`: the loop is alive, but perhaps only because of a
@@ -21,6 +21,8 @@ interface ReportedHandle {
 
 /** A loop with nothing to do ends in its current turn. */
 const PROBE_MS = 5;
+/** The tick of a keyed actor makes the thread busy for a moment, so a busy thread is checked this often, once a millisecond. */
+const MAX_CHECKS = 10;
 
 /** `guard-preloads.cts` adds the workers that preloaded modules start. */
 const workers: Set<Worker> = globalSlot("skein.nested-workers", () => new Set());
@@ -48,7 +50,10 @@ const isBusy = (): boolean => probe.hasCalls!() || !process.getActiveResourcesIn
 export async function findLoopActivity(): Promise<LoopActivity> {
 	// Any other thread is the program's own, which asks only after `beforeExit`, and is kept alive while it asks.
 	if (probe.hasCalls === undefined) return "idle";
-	if (isBusy()) return "busy";
+	for (let checks = 1; isBusy(); checks += 1) {
+		if (checks === MAX_CHECKS) return "busy";
+		await wait(realClock, 1);
+	}
 	if (platform.isBun || platform.isDeno) return "idle";
 	probe.result ??= probeLoop();
 	return probe.result;

@@ -51,11 +51,21 @@ export class CallHosts {
 
 	/** @internal */
 	countUnconfirmedTells(): number {
-		return [this.#threads.pool, ...this.#servicePools].reduce((sum, pool) => sum + pool.countUnconfirmedTells(), 0);
+		return this.#workerPools.reduce((sum, pool) => sum + pool.countUnconfirmedTells(), 0);
+	}
+
+	/** @internal True if there was a moment during this call at which no thread had a direct call or a tell in flight. */
+	areThreadsIdle(): boolean {
+		const read = (): number => this.#workerPools.reduce((sum, pool) => sum + pool.readIdleStamp(), 0);
+		return read() === read();
 	}
 
 	async close(): Promise<void> {
 		await this.services.close();
+	}
+
+	get #workerPools(): WorkerPool[] {
+		return [this.#threads.pool, ...this.#servicePools];
 	}
 
 	#createPool(service: ServiceOf<never>): Pool {

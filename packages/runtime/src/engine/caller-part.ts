@@ -126,6 +126,7 @@ export function createCallerPart(
 			maps,
 			threads: () => countThreads(membership().view),
 			starved: new StarvedCalls(clock),
+			areThreadsIdle: environment.enter === undefined ? () => here.hosts?.areThreadsIdle() === true : undefined,
 		}),
 		mayKeepCalls: () =>
 			!(hasRules || isAvoided || here.self.draining || here.self.taints.length > 0) &&

@@ -71,10 +71,12 @@ export interface UpcallOptions {
 	/** The number of threads in the cluster. */
 	readonly threads: () => number;
 	readonly planFor: PlanFor;
+	/** Undefined in a simulated node, whose timers would have to simulate each poll. */
+	readonly areThreadsIdle: (() => boolean) | undefined;
 }
 
 export class Upcalls {
-	readonly direct: DirectReports = new DirectReports();
+	readonly direct: DirectReports;
 	readonly #options: UpcallOptions;
 	readonly #calls = new RelayedCalls();
 	readonly #gangs = new RelayedGangs();
@@ -82,6 +84,7 @@ export class Upcalls {
 
 	constructor(options: UpcallOptions) {
 		this.#options = options;
+		this.direct = new DirectReports(options.areThreadsIdle);
 		this.#plans = new RelayedPlans(options.planFor);
 	}
 

@@ -5,7 +5,13 @@
  * The counts also leave before each reply to the node. So the metrics include the calls of a task by the time its result arrives.
  */
 import { type Clock, type Frame, FrameKind, frameKind } from "@skein/kernel";
-import { type ChannelServer, type DirectTasks, encodeJsonFrame, type TellCounter } from "@skein/pool/thread";
+import {
+	type BusyFlag,
+	type ChannelServer,
+	type DirectTasks,
+	encodeJsonFrame,
+	type TellCounter,
+} from "@skein/pool/thread";
 import { describeFailure } from "../call/call-log.js";
 import { bucketOf } from "../call/call-statistics.js";
 import type { CountedCalls, FinalStatus } from "../call/ended-call.js";
@@ -31,6 +37,7 @@ const STATUSES: readonly FinalStatus[] = ["ok", "threw", "cancelled", "lost"];
 export class DirectActivity {
 	readonly tells: TellCounter;
 	readonly #server: ChannelServer;
+	readonly #busy: BusyFlag;
 	/** Undefined if the thread makes no direct calls. Its tells are reported anyway. */
 	readonly #tasks: DirectTasks | undefined;
 	readonly #clock: Clock;
@@ -46,12 +53,17 @@ export class DirectActivity {
 	constructor(server: ChannelServer, tells: TellCounter, clock: Clock) {
 		this.tells = tells;
 		this.#server = server;
+		this.#busy = server.busy;
 		this.#tasks = server.direct?.tasks;
 		this.#clock = clock;
 	}
 
-	/** Called for each direct call, which must be followed by `ends` or `leaves`. */
-	begins(): void {
+	/**
+	 * Called for each direct call, which must be followed by `leaves`.
+	 * @param isRingTell its acknowledgement is read late, so the node takes it from `tells` whether it is still in flight
+	 */
+	begins(isRingTell = false): void {
+		if (!isRingTell) this.#busy.hold();
 		this.#open += 1;
 		if (!this.#isScheduled) this.#schedule();
 		if (this.#isBusy) return;
@@ -63,13 +75,17 @@ export class DirectActivity {
 	}
 
 	/** Called when a call is no longer in flight here. */
-	leaves(): void {
+	leaves(isRingTell = false): void {
+		if (!isRingTell) this.#busy.release();
 		this.#open -= 1;
 		if (!this.#isScheduled) this.#schedule();
 	}
 
 	countTell(change: 1 | -1): void {
+		// A tell that has failed is reported in a microtask.
+		this.#busy.hold();
 		this.tells.count(change);
+		this.#busy.release();
 		if (!this.#isScheduled) this.#schedule();
 		if (this.#hasTells) return;
 		this.#hasTells = true;

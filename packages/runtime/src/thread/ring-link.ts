@@ -98,7 +98,7 @@ export class RingLink extends OutgoingCall implements RingSender {
 		this.#defined[index] = true;
 		if (call.timeout > 0) record.route = this.#sendAwaited(call, frame);
 		else if (this.#write(frame, call) >= 0) record.route = ONE_WAY;
-		if (record.route !== undefined) this.host.activity.begins();
+		if (record.route !== undefined) this.host.activity.begins(record.route === ONE_WAY);
 		return record.route !== undefined;
 	}
 
@@ -171,7 +171,7 @@ export class RingLink extends OutgoingCall implements RingSender {
 		if (message instanceof RingCall) return void message.onFrame(reply, now);
 		const { caller, activity } = this.host;
 		this.#open.delete(sequence);
-		activity.leaves();
+		activity.leaves(true);
 		activity.countReply(message, reply, 0);
 		if (frameKind(reply.view, reply.start) === FrameKind.ok) activity.tells.onConfirmed();
 		caller.receive(message, reply);
@@ -199,7 +199,7 @@ export class RingLink extends OutgoingCall implements RingSender {
 			if (message instanceof RingCall) message.position = -1;
 			else if (kind === FrameKind.started) this.#open.set(message.sequence >>> 0, message);
 			else {
-				activity.leaves();
+				activity.leaves(true);
 				activity.count(message, "ok", 0);
 				activity.tells.onConfirmed();
 				caller.succeed(message);
@@ -236,7 +236,7 @@ export class RingLink extends OutgoingCall implements RingSender {
 		const lose = (message: OutgoingCall | RingCall, mayHaveRun: boolean): void => {
 			const failure: CallFailure = isRefused ? { kind: "unplaced", error } : { kind: "lost", mayHaveRun, error };
 			if (message instanceof RingCall) return void message.lose(failure);
-			activity.leaves();
+			activity.leaves(true);
 			activity.countFailure(message, failure);
 			caller.fail(message, failure);
 		};
