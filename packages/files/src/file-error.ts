@@ -122,7 +122,10 @@ const WRITE_MESSAGES: ErrnoMessages = {
 	ENOSPC: ["ENOSPC", "the disk is full"],
 	ENOTEMPTY: ["ENOTEMPTY", "the directory is not empty"],
 	EPERM: ["EACCES", "permission to write is denied"],
-	ERR_ACCESS_DENIED: ["EACCES", "Node's --permission forbids this path, or fsync, which it disables for all paths"],
+	ERR_ACCESS_DENIED: [
+		"EACCES",
+		"Node's --permission forbids writing it; add its directory to --allow-fs-read and --allow-fs-write",
+	],
 	EROFS: ["EROFS", "its file system is read-only"],
 	EXDEV: ["EXDEV", "the new name is on another file system"],
 };

@@ -279,6 +279,7 @@ export { splitLines } from "./split-lines.js";
 export { receiveRequests, startSqliteThread } from "./sqlite-exit.js";
 export { guardLog, warnOfLostLog } from "./sqlite-log.js";
 export { syncDirectory } from "./sync-directory.js";
+export { SYNC_FLAG, syncFile } from "./sync-file.js";
 export { findSystemCalls, lazySystemCalls, MADV_COLLAPSE, MADV_HUGEPAGE } from "./system-calls.js";
 export {
 	type ExactTime,

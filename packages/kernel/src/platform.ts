@@ -18,6 +18,8 @@ export const platform = {
 	/** Whether an HTTP server parses the body of a request that asks for an upgrade. Otherwise the body stays in the socket. */
 	parsesUpgradeBodies:
 		!("Bun" in globalThis || "Deno" in globalThis) && Number.parseInt(process.versions.node, 10) >= 26,
+	/** Whether Node runs with `--permission` or `--permission-audit`. Both disable `fsync`, `fdatasync`, `fchmod` and `fchown` for all files. */
+	hasPermissionModel: process.permission !== undefined,
 	/** Whether `performance.now()` counts from the same moment in all threads of a process. */
 	hasSharedClock: !("Bun" in globalThis || "Deno" in globalThis),
 };

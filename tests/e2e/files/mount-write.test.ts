@@ -417,3 +417,10 @@ it("a command fails if a mount cannot store its output", async () => {
 	const line = `exec 3> node/output; echo elsewhere > data/output; ${skein} cat file:far.json >&3; echo $?`;
 	expect(await shell(line)).toMatch(/^1\nstandard output could not be written/);
 });
+
+it("under --permission, a command warns that it cannot confirm its output to a mount", async () => {
+	const restricted = `${process.execPath} --permission '--allow-fs-read=*' ${CLI}`;
+	expect(await shell(`${restricted} --version > node/version; echo $?`)).toMatch(
+		/^0\n.*a failed write would go unnoticed/,
+	);
+});

@@ -115,21 +115,6 @@ console.log(await (await durable().spawnFn(one)).result());`,
 	expect({ stdout, stderr }).toEqual({ stdout: expect.stringMatching(output), stderr: "" });
 });
 
-it("under the permission model, a file that cannot be read or written names it as the cause", async () => {
-	using project = userProject({
-		"app.js": `import { readdirSync, readFileSync } from "node:fs"; import { openFile, writeFile } from "skein/files";
-const print = ({ message }) => console.log(message);
-await openFile("file:../outside").catch(print);
-await writeFile("file:data/old", "new").catch(print);
-console.log(readdirSync("data").join(), readFileSync("data/old", "utf8"));`,
-		"data/old": "old",
-	});
-	const readable = [project.folder, join(import.meta.dirname, "../../..")];
-	const allowed = [...readable.map((path) => `--allow-fs-read=${path}`), `--allow-fs-write=${project.folder}`];
-	const { stdout, stderr } = await project.node("--permission", ...allowed, "app.js");
-	expect(stdout, stderr).toMatch(/^EACCES: .*--allow-fs-read\nEACCES: .*--permission.*fsync.*\nold old\n$/);
-});
-
 it("`skein run` names a flag that neither it nor Node.js knows, and a flag without its value", async () => {
 	using project = userProject({ "app.js": "" });
 	expect((await project.skein("run", "app.js", "--node", "2")).stderr).toMatch(/did you mean "--nodes"/);

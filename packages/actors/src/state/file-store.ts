@@ -3,7 +3,7 @@
  *
  * F1  a state is written to a temporary file, and then linked under its revision. So a file is always complete.
  * F2  the previous revision is removed afterwards. If a killed process has left several, the last one counts.
- * F3  a save or delete resolves only when the file and its name are on the disk.
+ * F3  a save or delete resolves only when the file and its name are on the disk. Under `--permission` the name may not be, with a warning.
  * F4  a revision is never reused, or a writer that knew the deleted state would overwrite the new one. So a new state starts above the highest
  *     revision that was deleted in the store, which is the name of an empty file in the directory `.deleted`.
  * F5  a writer creates a claim, removes all other claims, checks the revision, and then commits in one step that fails without its claim. A save

@@ -1,7 +1,8 @@
 /** The operations on files and directories of which the file store builds its protocol. Other processes may remove any of these. */
+import { constants } from "node:fs";
 import { mkdir, open, readdir, rm, rmdir, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { retryWhileOpen, syncDirectory } from "@skein/kernel";
+import { retryWhileOpen, SYNC_FLAG, syncDirectory, syncFile } from "@skein/kernel";
 
 export const isCode = (error: unknown, ...codes: string[]): boolean =>
 	codes.includes((error as NodeJS.ErrnoException).code ?? "");
@@ -27,7 +28,7 @@ export const syncUnlessDeleted = (directory: string): Promise<void> => syncDirec
 
 /** Resolves when the file is on the disk. */
 export async function writeAndSync(directory: string, path: string, bytes: Uint8Array): Promise<void> {
-	const create = () => open(path, "wx");
+	const create = () => open(path, constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | SYNC_FLAG);
 	const file = await create().catch(async (error: unknown) => {
 		if (!isCode(error, "ENOENT")) throw error;
 		await createDirectory(directory);
@@ -35,7 +36,7 @@ export async function writeAndSync(directory: string, path: string, bytes: Uint8
 	});
 	try {
 		await file.writeFile(bytes);
-		await file.sync();
+		await syncFile(file, "sync");
 	} finally {
 		await file.close();
 	}

@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
-import { errorMessage, nextTurn } from "@skein/kernel";
+import { errorMessage, nextTurn, platform } from "@skein/kernel";
 import { asWriteError } from "../file-error.js";
 import { ignoring } from "../source/local-paths.js";
 import { ReopenableFile } from "./reopenable-file.js";
@@ -104,8 +104,9 @@ export class WorkingFile {
 		try {
 			fs.mkdirSync(dirname(saved), { recursive: true });
 			if (this.#moveTo(saved)) return saved;
-			for (const chunk of this.chunks()) yield fs.appendFileSync(partial, chunk);
-			fs.writeFileSync(partial, new Uint8Array(), { flag: "a", flush: true });
+			const flag = platform.hasPermissionModel ? "as" : "a";
+			for (const chunk of this.chunks()) yield fs.appendFileSync(partial, chunk, { flag });
+			fs.writeFileSync(partial, new Uint8Array(), { flag, flush: !platform.hasPermissionModel });
 			fs.renameSync(partial, saved);
 			return saved;
 		} catch (error) {

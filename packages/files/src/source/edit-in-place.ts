@@ -10,9 +10,9 @@
 import { constants } from "node:fs";
 import * as fs from "node:fs/promises";
 import { crc32 } from "node:zlib";
-import { type DraftPart, keepAliveUntil, realClock, wait } from "@skein/kernel";
+import { type DraftPart, keepAliveUntil, realClock, SYNC_FLAG, syncFile, wait } from "@skein/kernel";
 import { fileError, writeConflict } from "../file-error.js";
-import { appliedPath, type DraftTicket, writeAll } from "./local-drafts.js";
+import { appliedPath, type DraftTicket, takeMode, writeAll } from "./local-drafts.js";
 import { ignoring, isSameFile, readExactly, type Stats, versionOf } from "./local-paths.js";
 import { hasWriter } from "./local-writers.js";
 
@@ -91,10 +91,10 @@ async function hasSpace({ target, before, size }: OpenEdit): Promise<boolean> {
 async function apply(edit: OpenEdit): Promise<Stats | undefined> {
 	const { draft, target, from, file, before, size, where } = edit;
 	// A running program and a read-only file can only be replaced.
-	await using writer = await open(target, constants.O_WRONLY).catch(ignoring("ETXTBSY", "EACCES"));
+	await using writer = await open(target, constants.O_WRONLY | SYNC_FLAG).catch(ignoring("ETXTBSY", "EACCES"));
 	if (writer === undefined) return undefined;
 	if (!(await hasSpace(edit))) throw fileError("ENOSPC", `${where}: the disk is full`);
-	await using appender = await open(target, constants.O_WRONLY | constants.O_APPEND);
+	await using appender = await open(target, constants.O_WRONLY | constants.O_APPEND | SYNC_FLAG);
 	await fs.rename(draft, appliedPath(draft)).catch(ignoring("ENOENT"));
 	const isUnchanged = async (one = writer) => versionOf(await one.stat({ bigint: true })) === versionOf(before);
 	if (!(await isUnchanged()) || !(await isUnchanged(appender))) throw writeConflict(where);
@@ -111,9 +111,9 @@ async function apply(edit: OpenEdit): Promise<Stats | undefined> {
 		await keepAliveUntil(wait(realClock, delay));
 	}
 	const mode = (edit.mode ?? (await from.stat()).mode) & 0o777;
-	if (mode !== (Number(before.mode) & 0o777)) await writer.chmod(mode).catch(ignoring("EPERM", "ENOTSUP"));
+	if (mode !== (Number(before.mode) & 0o777)) await takeMode(writer, target, mode);
 	const after = await writer.stat({ bigint: true });
-	await writer.datasync();
+	await syncFile(writer, "datasync");
 	await fs.rm(appliedPath(draft), { force: true });
 	return withSize(after, size);
 }

@@ -6,7 +6,7 @@ import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
 import * as fs from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type DraftPart, realClock } from "@skein/kernel";
+import { type DraftPart, platform, realClock, SYNC_FLAG, syncFile } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { copyAttributes } from "./copy-attributes.js";
 import { codeOf, DRAFT_PREFIX, findState, ignoring, isDraft, type Stats, versionOf } from "./local-paths.js";
@@ -34,12 +34,13 @@ export async function createDraft(target: string, current: Stats | undefined, wa
 	const name = DRAFT_PREFIX + randomUUID();
 	const mode = wanted ?? (current && Number(current.mode));
 	const previous = current ?? previousOwnership(target);
-	const file = await fs.open(join(dirname(target), name), "wx", mode === undefined ? 0o666 : 0o600);
+	const path = join(dirname(target), name);
+	const file = await fs.open(path, "wx", mode === undefined ? 0o666 : 0o600);
 	try {
 		if (previous !== undefined && mode !== undefined && (previous === current || inheritsOwner(mode, previous)))
-			await takeOwner(file, previous);
+			await takeOwner(file, path, previous);
 		if (current !== undefined) await copyAttributes(target, file.fd);
-		if (mode !== undefined) await file.chmod((mode & 0o777) | 0o200).catch(ignoring("EPERM", "ENOTSUP"));
+		if (mode !== undefined) await takeMode(file, path, (mode & 0o777) | 0o200);
 		const created = await file.stat({ bigint: true });
 		await sweepIfDue(dirname(target), Number(created.mtimeMs));
 		const atEnd = mode !== undefined && (mode & 0o200) === 0 ? { mode } : {};
@@ -70,11 +71,11 @@ const ABANDONED_AFTER_MS = 24 * 3_600_000;
 
 /** Syncs the part to disk and returns the draft's size, or undefined if there is no draft. */
 export async function writeInto(draft: string, part: DraftPart): Promise<number | undefined> {
-	const file = await fs.open(draft, constants.O_WRONLY | constants.O_NOFOLLOW).catch(ignoring("ENOENT"));
+	const file = await fs.open(draft, constants.O_WRONLY | constants.O_NOFOLLOW | SYNC_FLAG).catch(ignoring("ENOENT"));
 	if (file === undefined) return undefined;
 	try {
 		await writeAll(file, part);
-		await file.datasync();
+		await syncFile(file, "datasync");
 		return (await file.stat()).size;
 	} finally {
 		await file.close();
@@ -121,9 +122,16 @@ export async function removeDrafts(directory: string, before: number): Promise<v
 
 type Ownership = Pick<Stats, "uid" | "gid" | "mode">;
 
-/** Sets the owner, if the operating system permits it. */
-const takeOwner = (file: fs.FileHandle, { uid, gid }: Ownership): Promise<void> =>
-	file.chown(Number(uid), Number(gid)).catch(ignoring("EPERM", "EINVAL", "ENOTSUP"));
+/** Sets the mode, if the operating system permits it. The handle is safer, because the path may lead to another file by now. */
+export const takeMode = (file: fs.FileHandle, path: string, mode: number): Promise<void> =>
+	(platform.hasPermissionModel ? fs.chmod(path, mode) : file.chmod(mode)).catch(ignoring("EPERM", "ENOTSUP"));
+
+/** Like `takeMode`, for the owner. */
+function takeOwner(file: fs.FileHandle, path: string, { uid, gid }: Ownership): Promise<void> {
+	const ids = [Number(uid), Number(gid)] as const;
+	const changed = platform.hasPermissionModel ? fs.lchown(path, ...ids) : file.chown(...ids);
+	return changed.catch(ignoring("EPERM", "EINVAL", "ENOTSUP"));
+}
 
 /**
  * Whether a file with this mode inherits the owner of the file that it replaces. Programs in a mount cannot see or set
@@ -143,9 +151,9 @@ export async function renameWithOwner(path: string, replaced: Ownership, rename:
 		const own = await file.stat({ bigint: true });
 		const isSame = own.uid === replaced.uid && own.gid === replaced.gid;
 		if (isSame || !inheritsOwner(Number(own.mode), replaced)) return await rename();
-		await takeOwner(file, replaced);
+		await takeOwner(file, path, replaced);
 		await rename().catch(async (error) => {
-			await takeOwner(file, own);
+			await takeOwner(file, path, own);
 			throw error;
 		});
 	} finally {

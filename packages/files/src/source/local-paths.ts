@@ -14,7 +14,9 @@ export const isDraft = (name: string): boolean => /^\.skein-draft-[0-9a-f-]{36}$
 /** The real path, if it is inside the directory. @param where names the path in errors */
 export async function locate(directory: string, path: string, where: string): Promise<string> {
 	checkNames(path, where);
-	const [root, real] = await Promise.all([realpath(directory), realpath(join(directory, path))]);
+	// `--permission` refuses to resolve "/", unless it allows all paths.
+	const realDirectory = directory === "/" ? directory : realpath(directory);
+	const [root, real] = await Promise.all([realDirectory, realpath(join(directory, path))]);
 	if (!isInside(real, root)) throw outside(where);
 	return real;
 }

@@ -20,6 +20,8 @@ export const hasWriter = async (path: string): Promise<boolean> => (await detect
 /** Returns whether a program has the file open for writing, or the reason why that is unknown. */
 function detectWriter(path: string): Promise<boolean | string> {
 	if (!platform.isLinux) return Promise.resolve("detecting writers needs Linux");
+	if (process.permission?.has("child") === false)
+		return Promise.resolve("detecting writers needs --allow-child-process");
 	return new Promise((resolve) => {
 		const { execFile } = process.getBuiltinModule("node:child_process");
 		execFile("/usr/bin/perl", ["-e", LEASE_SCRIPT, path], { env: {}, timeout: LEASE_TIMEOUT_MS }, (failure, stdout) => {

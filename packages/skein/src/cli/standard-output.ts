@@ -1,7 +1,7 @@
 /** Corrects how Node.js treats a standard output that is on a full disk, or that nobody reads. */
 import { type BigIntStats, existsSync, fstatSync, fsyncSync, statfsSync, writeFileSync } from "node:fs";
 import type { Readable, Writable } from "node:stream";
-import { type Clock, platform, realClock } from "@skein/kernel";
+import { type Clock, platform, realClock, warnOnce } from "@skein/kernel";
 import { printError } from "./terminal.js";
 
 const UNREAD_TIMEOUT_MS = 1_000;
@@ -59,14 +59,15 @@ const DEFERRING_FILE_SYSTEMS = [0x65735546, 0x6969, 0xff534d42, 0xfe534d42];
 /** Emits `error` if the stream's file could not be stored. Node.js never checks the `close` of a standard stream. */
 export function confirmWrites(stream: Writable & { readonly fd: number }): void {
 	const path = `/proc/self/fd/${stream.fd}`;
+	if (!platform.isLinux || process.permission?.has("fs.read", path) === false) return;
 	try {
-		if (
-			platform.isLinux &&
-			existsSync(path) &&
-			statDescriptor(stream.fd).isFile() &&
-			DEFERRING_FILE_SYSTEMS.includes(statfsSync(path).type >>> 0)
-		)
-			fsyncSync(stream.fd);
+		if (!existsSync(path) || !statDescriptor(stream.fd).isFile()) return;
+		if (!DEFERRING_FILE_SYSTEMS.includes(statfsSync(path).type >>> 0)) return;
+		if (platform.hasPermissionModel)
+			warnOnce(
+				"Node's --permission disables fsync, so a failed write would go unnoticed; check the file of standard output",
+			);
+		else fsyncSync(stream.fd);
 	} catch (error) {
 		// Not every file system has these calls.
 		if (!/^(?:ENOSYS|ENOTSUP|EINVAL)$/.test((error as NodeJS.ErrnoException).code ?? "")) stream.emit("error", error);
