@@ -21,14 +21,31 @@ it("the guard runs after the last page and before the first abort, and uploads t
 	];
 	const events: unknown[] = [];
 	bucket.refuse = ({ method, url }) => {
-		events.push(method === "GET" ? "list" : url!.split("?")[1]);
+		const query = new URLSearchParams(url!.split("?")[1]);
+		events.push(
+			method === "GET" ? `list after ${query.get("key-marker")} ${query.get("upload-id-marker")}` : `${query}`,
+		);
 		if (method !== "GET") return 204;
 		const [key, id] = uploads.shift()!;
 		const upload = `<Upload><Key>${key}</Key><UploadId>${id}</UploadId></Upload>`;
 		return `<ListMultipartUploadsResult><IsTruncated>${uploads.length > 0}</IsTruncated>${upload}</ListMultipartUploadsResult>`;
 	};
 	await abortUploads("s3://bucket/a", new UploadAborter(async () => void events.push("guard")), {});
-	expect(events).toEqual(["list", "list", "list", "guard", "uploadId=1", "uploadId=2"]);
+	const pages = ["list after null null", "list after a 1", "list after a 2"];
+	expect(events).toEqual([...pages, "guard", "uploadId=1", "uploadId=2"]);
+});
+
+it("no upload is aborted if the guard rejects", async () => {
+	const bucket = await serveMemoryBucket({ onTestFinished, stubEnv: vi.stubEnv });
+	const methods: unknown[] = [];
+	bucket.refuse = ({ method }) => {
+		methods.push(method);
+		const upload = "<Upload><Key>a</Key><UploadId>1</UploadId></Upload>";
+		return method === "GET" ? `<ListMultipartUploadsResult>${upload}</ListMultipartUploadsResult>` : 204;
+	};
+	const aborter = new UploadAborter(() => Promise.reject(new Error("a later writer has started")));
+	await expect(abortUploads("s3://bucket/a", aborter, {})).rejects.toThrow("a later writer has started");
+	expect(methods).toEqual(["GET"]);
 });
 
 it("the ranges of a copy cover a source that grew during the listing, in a store that ignores conditions", async () => {
