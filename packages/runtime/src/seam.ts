@@ -83,7 +83,7 @@ export {
 	currentThreads,
 	separateKeys,
 } from "./service/current-service.js";
-export { replicated, unlessOtherWrote, untilListening } from "./service/jetstream-requests.js";
+export { hedged, replicated, unlessOtherWrote, untilListening } from "./service/jetstream-requests.js";
 export type { LazyService, NodeStop, ServiceSettings } from "./service/node-service.js";
 export { openTrust } from "./service/open-trust.js";
 export { type NodeLogLine, subscribeToNodeLog, writeNodeLog } from "./service/own-log.js";

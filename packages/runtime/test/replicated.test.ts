@@ -1,14 +1,17 @@
-// Tests how many replicas a new stream gets while a cluster of NATS servers reports too few peers.
+// Tests the creation of a stream in a cluster of NATS servers that reports too few peers, or in which another client creates it too.
 import type { NatsConnection } from "@nats-io/transport-node";
+import { realClock } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { replicated } from "../src/service/jetstream-requests.js";
+import { createShared, hedged, replicated } from "../src/service/jetstream-requests.js";
+
+const connectToCluster = () => ({ info: { cluster: "c", version: "2.11.0" } }) as NatsConnection;
 
 /** A cluster that refuses three replicas for so many milliseconds. Its `create` resolves with the number of replicas. */
 function createCluster(lacksPeersMs: number) {
 	const clock = createVirtualClock();
 	const until = clock.now() + lacksPeersMs;
-	const connection = { info: { cluster: "c", version: "2.11.0" } } as NatsConnection;
+	const connection = connectToCluster();
 	const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
 	onTestFinished(() => warn.mockRestore());
 	const add = async (copies: number): Promise<number> => {
@@ -40,3 +43,31 @@ it("streams of a smaller cluster get one replica, with one wait and one warning"
 	expect(await create()).toEqual({ copies: 1, waitedMs: 0 });
 	expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringContaining("--replicas 3")]);
 });
+
+it.each([
+	{ name: "JetStreamApiError", code: 10_058 },
+	{ name: "StreamNotFoundError", code: 10_059 },
+])("a creation that fails with error $code gets one more attempt", async (fields) => {
+	const error = Object.assign(new Error("lost the race"), fields);
+	const create = vi.fn().mockRejectedValue(error).mockRejectedValueOnce(error).mockResolvedValueOnce("stream");
+	expect(await createShared(connectToCluster(), create)).toBe("stream");
+	await expect(createShared(connectToCluster(), create)).rejects.toBe(error);
+	expect(create).toHaveBeenCalledTimes(4);
+});
+
+it.each(["resolve", "reject"] as const)(
+	"a request is repeated with backoff until the first attempt does %s",
+	async (end) => {
+		const clock = createVirtualClock();
+		const schedule = vi.spyOn(realClock, "schedule").mockImplementation((...args) => clock.schedule(...args));
+		onTestFinished(() => schedule.mockRestore());
+		const first = Promise.withResolvers<string>();
+		const request = vi.fn(() => new Promise<string>(() => undefined)).mockReturnValueOnce(first.promise);
+		const outcome = hedged(connectToCluster(), request);
+		clock.advance(2_000);
+		first[end]("late");
+		await expect(outcome)[`${end}s`].toBe("late");
+		clock.advance(60_000);
+		expect(request).toHaveBeenCalledTimes(4);
+	},
+);

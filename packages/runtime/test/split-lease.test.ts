@@ -1,14 +1,14 @@
 // The lease of `lease-majority`, on a real NATS server.
 import { jetstream } from "@nats-io/jetstream";
 import { Kvm } from "@nats-io/kv";
-import { connect, NatsConnectionImpl, TimeoutError } from "@nats-io/transport-node";
-import { addLateStream, freePort, type NatsServer, startNatsServer } from "@skein/testkit";
+import { connect, NatsConnectionImpl } from "@nats-io/transport-node";
+import { addLateStream, type NatsServer, startNatsLeafNode, startNatsServer, startProxy } from "@skein/testkit";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { requestLease } from "../src/engine/request-lease.js";
 import { splitLease } from "../src/engine/watch-split.js";
 import { connectNats } from "../src/service/connect-nats.js";
 
-/** Long enough for a busy machine: a tenth of it is the response timeout. */
+/** Long enough for a busy machine: a fifth of it is the timeout of a claim. */
 const PAUSE = 60_000;
 const BUCKET = `skein-split-${3 * PAUSE}`;
 
@@ -53,8 +53,8 @@ it("is not held, with a warning, when the server cannot be asked or speaks of an
 });
 
 /** Unlike `leaseOf`, this makes no other request, and rejects if it fails. */
-const request = (address: string, claim?: typeof one): Promise<boolean> =>
-	requestLease({ address, login: {}, clusterName: "prod", detectionMs: PAUSE }, claim);
+const request = (address: string, claim?: typeof one, detectionMs = PAUSE): Promise<boolean> =>
+	requestLease({ address, login: {}, clusterName: "prod", detectionMs }, claim);
 
 async function requestFromLateBucket(address: string): Promise<boolean> {
 	const connection = await connect({ servers: address });
@@ -67,25 +67,21 @@ it("is acquired from a bucket that another node is still creating", async () => 
 	expect(await requestFromLateBucket(server.uri)).toBe(true);
 });
 
-/** Starts a leaf node. Like each server of a cluster, it reports the name of a cluster, but it needs no election. */
 async function startLeafNode(): Promise<string> {
-	const address = `127.0.0.1:${await freePort()}`;
-	const hub = await startNatsServer({ configuration: `leafnodes { listen: "${address}" }` });
-	onTestFinished(() => hub.stop());
-	const remotes = `remotes: [ { url: "nats://${address}" } ]`;
-	const leaf = await startNatsServer({ configuration: `server_name: leaf\nleafnodes { ${remotes} }` });
+	const leaf = await startNatsLeafNode();
 	onTestFinished(() => leaf.stop());
 	return leaf.uri;
 }
 
-/** Makes the next requests whose subject starts with `prefix` time out, as in a cluster that is creating the bucket. */
+/** Sends the next requests whose subject starts with `prefix` to a subscriber that never responds, like a cluster that is creating the bucket. */
 function ignoreRequests(prefix: string, count: number): void {
 	const { request: send } = NatsConnectionImpl.prototype;
 	let left = count;
 	vi.spyOn(NatsConnectionImpl.prototype, "request").mockImplementation(function (this: NatsConnectionImpl, ...args) {
 		if (left === 0 || !args[0].startsWith(prefix)) return send.apply(this, args);
 		left -= 1;
-		return Promise.reject(new TimeoutError());
+		this.subscribe("ignored");
+		return send.call(this, "ignored", args[1], args[2]);
 	});
 }
 
@@ -99,9 +95,26 @@ it("is acquired from a cluster that does not serve direct reads of the bucket ye
 	expect(await request(address, one)).toBe(true);
 });
 
-it("the check at a node's start looks up the bucket once more after a timeout, but a claim has no time for that", async () => {
+it("goes to one side although a cluster ignores the first lookups of the bucket", async () => {
+	const address = await startLeafNode();
 	ignoreRequests("$JS.API.STREAM.INFO.", 4);
-	await expect(request(server.uri, one)).rejects.toThrow(TimeoutError);
-	await expect(request(server.uri)).rejects.toThrow(TimeoutError);
-	expect(await request(server.uri)).toBe(false);
+	const answers = await Promise.all([request(address, one), request(address, other)]);
+	expect(answers.toSorted()).toEqual([false, true]);
+});
+
+it("a claim has one deadline for all of its requests, and then closes its connection", async () => {
+	const proxy = await startProxy(server.uri, onTestFinished);
+	const held = proxy.hold(".probe");
+	await expect(request(proxy.uri, one, 15_000)).rejects.toThrow("did not decide within 3000 ms");
+	const { near } = await held;
+	await expect.poll(() => near.closed, { timeout: 5_000 }).toBe(true);
+});
+
+it("is acquired in time although one of the listed servers is silent", async () => {
+	const silent = await startNatsServer();
+	onTestFinished(() => silent.stop());
+	silent.freeze(true);
+	// Each claim dials the servers in a random order.
+	const claims = Array.from({ length: 12 }, () => request(`${silent.uri},127.0.0.1:${server.port}`, one, 30_000));
+	expect(await Promise.all(claims)).toEqual(claims.map(() => true));
 });

@@ -25,6 +25,7 @@ export {
 	type NatsServer,
 	type NatsServerOptions,
 	startNatsCluster,
+	startNatsLeafNode,
 	startNatsServer,
 	unpackNatsServer,
 } from "./nats-server.js";

@@ -83,6 +83,15 @@ export async function startNatsCluster(program?: string, configuration = ""): Pr
 	);
 }
 
+/** A leaf node, whose `stop` also stops its hub. Like each server of a cluster, it reports the name of a cluster, but it needs no election. */
+export async function startNatsLeafNode(): Promise<NatsServer> {
+	const address = `127.0.0.1:${await freePort()}`;
+	const hub = await startNatsServer({ configuration: `leafnodes { listen: "${address}" }` });
+	const remotes = `remotes: [ { url: "nats://${address}" } ]`;
+	const leaf = await startNatsServer({ configuration: `server_name: leaf\nleafnodes { ${remotes} }` });
+	return { ...leaf, stop: () => leaf.stop().finally(hub.stop) };
+}
+
 /** Waits until the server is ready. Its log says so, and names the port. */
 function readPort(child: ChildProcess): Promise<number> {
 	let log = "";

@@ -125,14 +125,12 @@ class NatsStore implements StateStore {
 /** A bucket that exists keeps the number of replicas that it has. */
 async function openBucket(connection: NatsConnection): Promise<KV> {
 	const client = jetstream(connection);
-	const isCluster = connection.info?.cluster !== undefined;
 	// In a cluster any replica serves a direct request, also one that lacks the last write. The leader has all of them.
-	const reading = isCluster ? { allow_direct: false } : {};
+	const reading = connection.info?.cluster === undefined ? {} : { allow_direct: false };
 	const bucket = await replicated(connection, (replicas, size) =>
 		new Kvm(client).create(BUCKET, { history: 1, replicas, ...size, ...reading }),
 	);
-	// Requests to a cluster are retried anyway.
-	if (!isCluster) await untilListening(client, `$KV.${BUCKET}.probe`);
+	await untilListening(client, `$KV.${BUCKET}.probe`);
 	return bucket;
 }
 

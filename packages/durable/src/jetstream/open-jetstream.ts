@@ -1,6 +1,7 @@
 /** Connects to a JetStream server, and creates the streams of the queue if they are missing. */
 import {
 	AckPolicy,
+	type ConsumerInfo,
 	DiscardPolicy,
 	JetStreamApiError,
 	type JetStreamManager,
@@ -10,7 +11,7 @@ import {
 } from "@nats-io/jetstream";
 import type { NatsConnection } from "@nats-io/transport-node";
 import { warnOnce } from "@skein/kernel";
-import { replicated } from "@skein/runtime/seam";
+import { hedged, replicated, untilListening } from "@skein/runtime/seam";
 import type { RunStore } from "../run-store.js";
 import { queueDrain } from "./queue-drain.js";
 import { type QueueOptions, RunQueue } from "./run-queue.js";
@@ -66,20 +67,25 @@ export async function openQueue(connection: NatsConnection, options: QueueOption
 		max_age: options.keep * NS_PER_MS,
 		republish: { src: "skein.progress.*", dest: "skein.told.{{wildcard(1)}}" },
 	});
-	const { config } = await manager.consumers.info(STREAMS.runs, CONSUMER).catch((error: unknown) => {
-		if (!(error instanceof JetStreamApiError)) throw error;
-		return manager.consumers.add(STREAMS.runs, {
-			durable_name: CONSUMER,
-			ack_policy: AckPolicy.Explicit,
-			ack_wait: options.lease * NS_PER_MS,
-			max_ack_pending: -1,
-			max_deliver: -1,
-		});
-	});
+	await Promise.all(Object.keys(STREAMS).map((of) => untilListening(manager.jetstream(), `skein.${of}.probe`)));
+	const { config } = await hedged(connection, () => openConsumer(manager, options.lease));
 	const lease = config.ack_wait! / NS_PER_MS;
 	const queue = new RunQueue(connection, manager, { ...options, lease });
 	await queueDrain.follow(queue);
 	return queue;
+}
+
+function openConsumer({ consumers }: JetStreamManager, lease: number): Promise<ConsumerInfo> {
+	return consumers.info(STREAMS.runs, CONSUMER).catch((error: unknown) => {
+		if (!(error instanceof JetStreamApiError)) throw error;
+		return consumers.add(STREAMS.runs, {
+			durable_name: CONSUMER,
+			ack_policy: AckPolicy.Explicit,
+			ack_wait: lease * NS_PER_MS,
+			max_ack_pending: -1,
+			max_deliver: -1,
+		});
+	});
 }
 
 /** It does not look for the stream first, because a cluster ignores that request while another node creates the stream. */

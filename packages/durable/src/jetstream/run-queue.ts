@@ -226,7 +226,7 @@ export class RunQueue {
 	async putValue(kind: ValueKind, name: string, value: Uint8Array): Promise<void> {
 		try {
 			const values = await this.#values(kind);
-			if (this.connection.info?.cluster === undefined) await untilListening(this.#client, `$O.skein-${kind}.M.probe`);
+			await untilListening(this.#client, `$O.skein-${kind}.M.probe`);
 			await values.putBlob({ name }, value);
 		} catch (error) {
 			throw error instanceof JetStreamApiError ? notStored(error) : error;

@@ -1,11 +1,11 @@
 // Tests the streams on a real NATS server.
 import { randomBytes } from "node:crypto";
 import { jetstreamManager } from "@nats-io/jetstream";
-import { connect } from "@nats-io/transport-node";
+import { connect, type NatsConnection } from "@nats-io/transport-node";
 import { replicated } from "@skein/runtime/seam";
-import { addLateStream, createVirtualClock, startNatsServer } from "@skein/testkit";
-import { expect, it, vi } from "vitest";
-import { openJetStream } from "../../src/jetstream/open-jetstream.js";
+import { addLateStream, createVirtualClock, type NatsServer, startNatsLeafNode, startNatsServer } from "@skein/testkit";
+import { expect, it, type TestContext, vi } from "vitest";
+import { openJetStream, openQueue } from "../../src/jetstream/open-jetstream.js";
 import { removeLeftovers } from "../../src/jetstream/queue-sweep.js";
 import { watchSleeping } from "../../src/jetstream/run-consumers.js";
 import { runId } from "../../src/run-records.js";
@@ -142,9 +142,54 @@ it.for(["is removed", "is stored again"] as const)(
 	},
 );
 
-it("a large value is stored in a bucket that another node is still creating", async (context) => {
-	const { queue } = await openNats(context);
-	using _ = await addLateStream(queue.connection, "OBJ_skein-arguments", ["$O.skein-arguments.>"]);
-	await queue.putValue("arguments", "a", Uint8Array.of(7));
-	expect(await queue.getValue("arguments", "a")).toEqual(Uint8Array.of(7));
-});
+const SERVERS = [
+	["a single server", () => startNatsServer()],
+	["a server of a cluster", startNatsLeafNode],
+] as const;
+
+async function connectTo(start: () => Promise<NatsServer>, context: TestContext): Promise<NatsConnection> {
+	const nats = await start();
+	if (nats.missing !== undefined) context.skip(nats.missing);
+	context.onTestFinished(() => nats.stop());
+	const connection = await connect({ servers: nats.uri });
+	context.onTestFinished(() => connection.close());
+	return connection;
+}
+
+const openOn = (connection: NatsConnection) =>
+	openQueue(connection, { clock: createVirtualClock(), keep: 600_000, lease: 600_000 });
+
+it.for(SERVERS)(
+	"a large value is stored in a bucket that another node is still creating on %s",
+	async ([, start], context) => {
+		const queue = await openOn(await connectTo(start, context));
+		using _ = await addLateStream(queue.connection, "OBJ_skein-arguments", ["$O.skein-arguments.>"]);
+		await queue.putValue("arguments", "a", Uint8Array.of(7));
+		expect(await queue.getValue("arguments", "a")).toEqual(Uint8Array.of(7));
+	},
+);
+
+it.for(SERVERS)(
+	"a record is stored in a stream that another node is still creating on %s",
+	async ([, start], context) => {
+		const connection = await connectTo(start, context);
+		using _ = await addLateStream(connection, "skein-notes", ["skein.notes.*"]);
+		const queue = await openOn(connection);
+		expect(await queue.add("notes", "a", Uint8Array.of(7))).toBe(true);
+	},
+);
+
+it.for(["STREAM.CREATE", "CONSUMER.INFO"])(
+	"the queue opens although a cluster ignores the first %s",
+	async (api, context) => {
+		const connection = await connectTo(startNatsLeafNode, context);
+		const request = connection.request.bind(connection);
+		connection.subscribe("ignored");
+		const spy = vi.spyOn(connection, "request").mockImplementation((subject, ...rest) => {
+			if (!subject.startsWith(`$JS.API.${api}.`)) return request(subject, ...rest);
+			spy.mockRestore();
+			return request("ignored", ...rest);
+		});
+		expect((await openOn(connection)).lease).toBe(600_000);
+	},
+);

@@ -4,8 +4,10 @@
  */
 import { jetstream } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
-import { TimeoutError } from "@nats-io/transport-node";
+import type { NatsConnection } from "@nats-io/transport-node";
 import { type LeaseClaim, type LeaseStore, takeLease } from "@skein/cluster";
+import { realClock, waitAtMost } from "@skein/kernel";
+import { parseAddress } from "@skein/transport";
 import type { NatsOptions } from "@skein/transport-nats";
 import { connectNats } from "../service/connect-nats.js";
 import { createShared, unlessOtherWrote, untilListening } from "../service/jetstream-requests.js";
@@ -22,36 +24,42 @@ export interface SplitLeaseOptions {
 
 /** The time to live of a record, as a multiple of the detection time. By then, all sides have asked. */
 const TTL_FACTOR = 3;
-/** The request timeout, as a share of the detection time. */
+/**
+ * The time for a whole claim, as a share of the detection time. The side that has the lease waits only so much longer for the other one
+ * to stop (`HEAD_START_SHARE` in `SplitWatch`), and a much later claim could find that the record has expired.
+ */
 const TIMEOUT_SHARE = 0.2;
 
 /**
- * Rejects if the server does not respond.
+ * Rejects if the server does not respond in time.
  * @param claim undefined to find out only whether the server responds
  */
 export async function requestLease(options: SplitLeaseOptions, claim: LeaseClaim | undefined): Promise<boolean> {
 	const { address, login, clusterName, detectionMs } = options;
 	const timeout = TIMEOUT_SHARE * detectionMs;
-	const connection = await connectNats({ address, login, timeout });
-	try {
+	// The servers are dialled one after the other, and some may be on the other side of the partition.
+	const connecting = connectNats({ address, login, timeout: timeout / parseAddress(address, "nats").servers.length });
+	const request = async (connection: NatsConnection): Promise<{ readonly isHeld: boolean }> => {
 		const life = TTL_FACTOR * detectionMs;
 		// All records of a bucket have the same time to live.
 		const name = `skein-split-${life}`;
 		const client = jetstream(connection, { timeout });
 		// A cluster may report a new bucket before it serves direct reads of it.
 		const reading = connection.info?.cluster === undefined ? {} : { allow_direct: false };
-		const open = (): Promise<KV> =>
-			createShared(connection, (size) => new Kvm(client).create(name, { ttl: life, ...size, ...reading }));
-		if (claim === undefined) {
-			// A cluster may ignore the lookup of a bucket that another node is creating. A claim has no time for a second attempt.
-			await open().catch((error: unknown) => (error instanceof TimeoutError ? open() : Promise.reject(error)));
-			return false;
-		}
-		const bucket = await open();
+		const bucket = await createShared(connection, (size) =>
+			new Kvm(client).create(name, { ttl: life, ...size, ...reading }),
+		);
+		if (claim === undefined) return { isHeld: false };
 		await untilListening(client, `$KV.${name}.probe`, timeout);
-		return await takeLease(storeIn(bucket, keyOf(clusterName)), claim);
+		return { isHeld: await takeLease(storeIn(bucket, keyOf(clusterName)), claim) };
+	};
+	try {
+		const outcome = await waitAtMost(realClock, claim === undefined ? undefined : timeout, connecting.then(request));
+		if (outcome === false) throw new Error(`the server did not decide within ${timeout} ms`);
+		return outcome.isHeld;
 	} finally {
-		await connection.close();
+		// This also ends a claim that is late. A failure to connect is reported above.
+		connecting.then((connection) => connection.close()).catch(() => undefined);
 	}
 }
 

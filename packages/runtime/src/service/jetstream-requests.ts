@@ -1,7 +1,7 @@
 /** JetStream requests that other clients may make at the same time: a write that expects a revision, and the creation of a stream. */
 import type { JetStreamClient } from "@nats-io/jetstream";
 import type { NatsConnection } from "@nats-io/transport-node";
-import { backoff, type Clock, realClock, wait, warnOnce } from "@skein/kernel";
+import { backoff, type Clock, realClock, type Timer, wait, warnOnce } from "@skein/kernel";
 
 /** The server's error code when another record is the last one of its subject or key. */
 const WRONG_REVISION = 10_071;
@@ -28,6 +28,8 @@ export async function unlessOtherWrote<T>(write: () => Promise<T>): Promise<T | 
 
 /** The server's error code if another stream has one of the subjects. */
 const SUBJECTS_OVERLAP = 10_065;
+/** The server's error code if the stream exists with other settings. */
+const NAME_IN_USE = 10_058;
 /** The server's error code if the account accepts only streams with a size limit. */
 const SIZE_REQUIRED = 10_113;
 
@@ -35,17 +37,18 @@ const SIZE_REQUIRED = 10_113;
 type StreamSize = { readonly max_bytes?: number };
 
 /**
- * Creates a stream or bucket that another client may be creating at the same time. The server looks for the name first
- * and for the subjects after that, so it reports an overlap with a stream that appeared in between. A second attempt
- * finds that stream by its name. If the subjects belong to a different stream, it fails too.
+ * Creates a stream or bucket that another client may be creating at the same time. If that race fails the first attempt,
+ * a second one finds the stream by its name. If the subjects belong to a different stream, it fails too.
+ * @param create must be idempotent
  */
 export async function createShared<T>(
 	connection: NatsConnection,
 	create: (size: StreamSize) => Promise<T>,
 	copies = 1,
 ): Promise<T> {
+	const attempt = (size: StreamSize): Promise<T> => hedged(connection, () => create(size));
 	const createWith = (size: StreamSize): Promise<T> =>
-		create(size).catch((error: unknown) => (hasCode(error, SUBJECTS_OVERLAP) ? create(size) : Promise.reject(error)));
+		attempt(size).catch((error: unknown) => (mayBeRace(error) ? attempt(size) : Promise.reject(error)));
 	try {
 		return await createWith({});
 	} catch (error) {
@@ -55,7 +58,35 @@ export async function createShared<T>(
 }
 
 /**
- * While another client creates a stream, NATS 2.9 already reports it, but ignores direct reads and refuses writes. This waits for
+ * The server looks for the name first and for the subjects after that, so it reports an overlap with a stream that appeared in between.
+ * The other client may have chosen other settings. A NATS 2.9 cluster may not find the stream that it was asked to create.
+ */
+const mayBeRace = (error: unknown): boolean =>
+	hasCode(error, SUBJECTS_OVERLAP) ||
+	hasCode(error, NAME_IN_USE) ||
+	(error instanceof Error && error.name === "StreamNotFoundError");
+
+const HEDGE_DELAY_MS = 250;
+
+/**
+ * A cluster ignores requests about a new stream or consumer until that has a leader. So there this repeats the request with backoff, and
+ * settles as the first attempt that ends. Earlier attempts stay in flight, so a slow response still counts, and their timeout ends the wait.
+ * @param request must be idempotent
+ */
+export function hedged<T>({ info }: NatsConnection, request: () => Promise<T>): Promise<T> {
+	if (info?.cluster === undefined) return request();
+	const { promise, resolve, reject } = Promise.withResolvers<T>();
+	let timer: Timer;
+	const send = (delay: number): void => {
+		request().then(resolve, reject);
+		timer = realClock.schedule(delay, () => send(2 * delay));
+	};
+	send(HEDGE_DELAY_MS);
+	return promise.finally(() => timer.cancel());
+}
+
+/**
+ * While a stream is being created, a cluster or NATS 2.9 already reports it, but ignores reads and refuses writes. This waits for
  * that to end. Other failures are left to the caller's own requests.
  * @param subject any of the stream. Nothing is stored there, but the replicas of a stream may have to agree on that
  * @param timeout after so many milliseconds, no further attempt starts
