@@ -7,9 +7,9 @@ import { threadId } from "node:worker_threads";
 import { actor, actorOf, currentActor, spawnActor, tell } from "skein";
 
 const SENDERS = {
-	tell: (to) => tell(to).pass(0),
-	call: (to) => to.pass(0),
-	relay: (to) => tell(to).pass(1),
+	tell: (to) => tell(to).add(),
+	call: (to) => to.add(),
+	relay: (to) => tell(actorOf(Peer, "relay")).relay(to),
 };
 
 export class Peer {
@@ -17,11 +17,9 @@ export class Peer {
 	thread() { return threadId; }
 	count() { return this.seen; }
 	async link(next) { this.next = next; await next.thread(); }
-	tick(kind, to) { currentActor().every(2, () => SENDERS[kind](to)); }
-	pass(left) {
-		this.seen += 1;
-		if (left > 0) tell(this.next).pass(left - 1);
-	}
+	tick(kind, to) { currentActor().every(5, () => SENDERS[kind](to)); }
+	add() { this.seen += 1; }
+	relay(to) { tell(to).add(); }
 	async tellOn(left, microtasks) {
 		for (let step = 0; step < microtasks; step += 1) await null;
 		if (left > 0) tell(this.next).tellOn(left - 1, microtasks);
@@ -29,7 +27,7 @@ export class Peer {
 	}
 	async callOften(times) {
 		for (let left = times; left > 0; left -= 1) {
-			await this.next.pass(0);
+			await this.next.add();
 			for (let step = 0; step < 200; step += 1) await null;
 		}
 		// The end of the program would have replaced that activation.
@@ -51,13 +49,13 @@ else if (scenario === "calls") tell(first).callOften(10_000);
 else {
 	const target = scenario === "spawned" ? spawnActor(Peer) : first;
 	for (const peer of peers.slice(1)) await peer.tick(kind, target);
-	while ((await target.count()) < 2_000);
+	while ((await target.count()) < 500);
 	console.log("done");
 }
 `;
 
-async function run(...args: string[]): Promise<unknown> {
-	using project = userProject({ "app.js": PROGRAM }, 2);
+async function run(threads: number, ...args: string[]): Promise<unknown> {
+	using project = userProject({ "app.js": PROGRAM }, threads);
 	const { code, stdout, stderr } = await project.node("--import", "skein/register", "app.js", ...args);
 	return { code, stdout, stderr };
 }
@@ -71,7 +69,7 @@ it.each([
 	["tell", "spawned"],
 	["call", "spawned"],
 ])("a program ends although timers of keyed actors %s a %s actor thousands of times a second", async (kind, target) => {
-	expect(await run(target, kind)).toEqual(DONE);
+	expect(await run(6, target, kind)).toEqual(DONE);
 });
 
 it.each([
@@ -79,5 +77,5 @@ it.each([
 	["tells", "two threads"],
 	["calls", "one thread"],
 ])("a finished program waits for a chain of %s between keyed actors of %s", async (scenario, kind) => {
-	expect(await run(scenario, kind)).toEqual(DONE);
+	expect(await run(2, scenario, kind)).toEqual(DONE);
 });

@@ -57,7 +57,8 @@ export class CallHosts {
 	/** @internal True if there was a moment during this call at which no thread had a direct call or a tell in flight. */
 	areThreadsIdle(): boolean {
 		const read = (): number => this.#workerPools.reduce((sum, pool) => sum + pool.readIdleStamp(), 0);
-		return read() === read();
+		const first = read();
+		return read() === first;
 	}
 
 	async close(): Promise<void> {
