@@ -57,6 +57,17 @@ it("files are created and replaced, with their mode and one warning", async () =
 	expect([statSync(join(data, "old")).mode & 0o777, readdirSync(data)]).toEqual([0o664, ["inner", "old"]]);
 });
 
+it("a file is not replaced where another user could swap its draft for a link, unless the directory is sticky", async () => {
+	using project = userProject(FILES);
+	const data = join(project.folder, "data");
+	chmodSync(data, 0o777);
+	const refused = await project.node(...restrict(project), "app.js");
+	expect(refused).toMatchObject({ code: 1, stderr: expect.stringMatching(/EACCES: .*other users may replace files/) });
+	expect([readdirSync(data), project.lines("data/old")]).toEqual([["old"], ["old"]]);
+	chmodSync(data, 0o1777);
+	expect(await project.node(...restrict(project), "app.js")).toMatchObject({ code: 0 });
+});
+
 it("actors save, clear and load their states in files, with one warning", async () => {
 	using project = userProject(ACTOR);
 	for (const stdout of ["1 1\n", "1 2\n"]) {

@@ -50,6 +50,9 @@ export async function createDraft(target: string, current: Stats | undefined, wa
 			replaces: current === undefined ? null : versionOf(current),
 			...atEnd,
 		};
+	} catch (error) {
+		await fs.rm(path, { force: true });
+		throw error;
 	} finally {
 		await file.close();
 	}
@@ -122,11 +125,25 @@ export async function removeDrafts(directory: string, before: number): Promise<v
 
 type Ownership = Pick<Stats, "uid" | "gid" | "mode">;
 
-/** Sets the mode, if the operating system permits it. The handle is safer, because the path may lead to another file by now. */
-export const takeMode = (file: fs.FileHandle, path: string, mode: number): Promise<void> =>
-	(platform.hasPermissionModel ? fs.chmod(path, mode) : file.chmod(mode)).catch(ignoring("EPERM", "ENOTSUP"));
+/** Sets the mode, if the operating system permits it. */
+export async function takeMode(file: fs.FileHandle, path: string, mode: number): Promise<void> {
+	if (platform.hasPermissionModel && (await mayBeSwapped(file, path))) {
+		const why = "other users may replace files there, and under --permission a mode cannot be set safely then";
+		throw fileError("EACCES", `${dirname(path)}: ${why}; make the directory writable only for this user`);
+	}
+	await (platform.hasPermissionModel ? fs.chmod(path, mode) : file.chmod(mode)).catch(ignoring("EPERM", "ENOTSUP"));
+}
 
-/** Like `takeMode`, for the owner. */
+/** Whether another user could put a link in the file's place, whose target `chmod` would change. */
+async function mayBeSwapped(file: fs.FileHandle, path: string): Promise<boolean> {
+	if (platform.isWindows) return false;
+	const [directory, own] = await Promise.all([fs.stat(dirname(path)), file.stat()]);
+	const isTrusted = ({ uid }: { uid: number }): boolean => uid === 0 || uid === process.geteuid!();
+	const isProtected = (directory.mode & 0o022) === 0 || ((directory.mode & 0o1000) !== 0 && isTrusted(own));
+	return !(isTrusted(directory) && isProtected);
+}
+
+/** Sets the owner, if the operating system permits it. */
 function takeOwner(file: fs.FileHandle, path: string, { uid, gid }: Ownership): Promise<void> {
 	const ids = [Number(uid), Number(gid)] as const;
 	const changed = platform.hasPermissionModel ? fs.lchown(path, ...ids) : file.chown(...ids);
