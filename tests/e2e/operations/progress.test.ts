@@ -73,6 +73,17 @@ console.log((await map).length, "results");
 	expect(output).not.toMatch(/\x1b\[[\d;]*m/);
 });
 
+it("a program with nodes shows its bar under --permission", async () => {
+	using app = project("console.log((await spawnMap(resize, TEN, { progress: true })).length);");
+	const allowed = ["fs-read=*", "fs-write=*", "worker", "addons", "net", "child-process"];
+	const flags = ["--permission", "--no-warnings", ...allowed.map((what) => `--allow-${what}`)];
+	await using terminal = start(app, [CLI, "run", "app.js", "--nodes", "1", ...flags]);
+	await shows(terminal, "", BAR);
+	open(app, "go");
+	expect((await terminal.ended).code).toBe(0);
+	expect(terminal.text()).toMatch(screenOf(DONE, "10"));
+});
+
 it("a narrow terminal has one line for each map, also of a task, and says how each has ended", async () => {
 	using app = project(`export const check = distributed(async (n) => {
 	if (n === 1) throw await gate("fail").then(() => new Error("bad"));

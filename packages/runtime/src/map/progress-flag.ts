@@ -6,6 +6,7 @@
  * of the unnamed file that these share with the program.
  */
 import { fchmodSync, fstatSync } from "node:fs";
+import { platform } from "@skein/kernel";
 import type { BarFlag } from "@skein/pool/thread";
 import { findRunFile } from "../config/run-file.js";
 
@@ -28,7 +29,7 @@ export const isNodeOfRun = (): boolean => getBarFlag().file !== undefined;
 export function setBarFlag(isShown: boolean): void {
 	Atomics.store(getBarFlag().word, 0, isShown ? 1 : 0);
 	const file = findRunFile("writeSurroundings");
-	if (file !== undefined) fchmodSync(file, isShown ? FILE_MODE | BAR_BIT : FILE_MODE);
+	if (file !== undefined && !platform.hasPermissionModel) fchmodSync(file, isShown ? FILE_MODE | BAR_BIT : FILE_MODE);
 }
 
 /** A worker thread calls this once. The result says what must precede its next write to a terminal. */
