@@ -19,5 +19,5 @@ export {
 	type SplitMember,
 	takeLease,
 } from "./resolve-split.js";
-export { type SplitRules, SplitWatch, type SplitWatchOptions } from "./split-watch.js";
+export { LEASE_TIMEOUT_SHARE, type SplitRules, SplitWatch, type SplitWatchOptions } from "./split-watch.js";
 export { suspicionTimeout } from "./suspicion.js";

@@ -41,7 +41,7 @@ export interface SplitWatchOptions {
 	 * undefined while it takes part.
 	 */
 	readonly onChange: (standing: Standing, label: string | undefined) => void;
-	/** For `lease-majority`. Resolves with true if this side has the lease. It must not reject. */
+	/** For `lease-majority`. Resolves with true if this side has the lease. It must not reject, or outlast `LEASE_TIMEOUT_SHARE`. */
 	readonly takeLease?: ((claim: LeaseClaim) => Promise<boolean>) | undefined;
 }
 
@@ -56,8 +56,13 @@ const FOLLOWS = "follows";
  * a partition and decided.
  */
 const NEW_NODE_PERIODS = 4;
-/** The smaller side delays its request for the lease by this fraction of a waiting period. A response may take as long. */
+/** The smaller side delays its request for the lease by this fraction of a waiting period. */
 const HEAD_START_SHARE = 0.2;
+/**
+ * The time for a whole request for the lease, as a fraction of a waiting period. The side that has the lease waits so much longer for the
+ * other one to stop. With `MAX_LEASE_PERIODS` it must stay below 3, the time to live of the lease.
+ */
+export const LEASE_TIMEOUT_SHARE = 0.4;
 /**
  * The number of waiting periods after the first loss in which a side may ask for the lease. Later, the server may have
  * forgotten that the other side has it.
@@ -229,7 +234,8 @@ export class SplitWatch {
 		const { clock, detectionMs, takeLease } = this.#options;
 		// A lease does not depend on a count.
 		this.#forgetLost({ isFinal: takeLease !== undefined });
-		this.#safeAt = clock.now() + detectionMs * (takeLease === undefined ? 1 : 1 + 2 * HEAD_START_SHARE);
+		this.#safeAt =
+			clock.now() + detectionMs * (takeLease === undefined ? 1 : 1 + HEAD_START_SHARE + LEASE_TIMEOUT_SHARE);
 	}
 
 	/** With a lease: whether the other side should get it if both ask. */

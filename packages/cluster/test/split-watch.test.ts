@@ -1,6 +1,6 @@
 // Tests which nodes take part during a network partition. Each node decides this for itself.
-import { type SplitRules, SplitWatch, type SplitWatchOptions } from "@skein/cluster";
-import { CUT_OFF, type NodeView, SINCE, type Standing } from "@skein/kernel";
+import { LEASE_TIMEOUT_SHARE, type SplitRules, SplitWatch, type SplitWatchOptions } from "@skein/cluster";
+import { CUT_OFF, type NodeView, SINCE, type Standing, wait } from "@skein/kernel";
 import { createSeededRandom, createVirtualClock } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 
@@ -263,6 +263,30 @@ describe("with a lease", () => {
 		nodes.heal();
 		await passInTurns(nodes, 30_000);
 		expect(nodes.standings).toBe("a+ b+ c+ d+ e+");
+	});
+
+	it("the side that has it waits for one that notices the partition last, and whose claim times out", async () => {
+		const clock = createVirtualClock();
+		const idle = { labels: {}, taints: [], capacity: {}, threads: 1, free: {}, running: 0, draining: false };
+		const nodeOf = (name: string): NodeView => ({ ...idle, name, instance: name, address: `memory://${name}` });
+		const changes: string[] = [];
+		const start = (name: string, other: string, takeLease: SplitWatchOptions["takeLease"]): SplitWatch => {
+			const onChange = (standing: Standing): void => void changes.push(`${name} ${standing}`);
+			const rules: SplitRules = { strategy: "lease-majority" };
+			const watch = new SplitWatch({ rules, self: nodeOf(name), detectionMs: PAUSE, clock, onChange, takeLease });
+			watch.onEvent("joined", nodeOf(other));
+			return watch;
+		};
+		const a = start("a", "b", async () => true);
+		const b = start("b", "a", () => wait(clock, LEASE_TIMEOUT_SHARE * PAUSE).then(() => false));
+		clock.advance(60_000);
+		a.onEvent("lost", nodeOf("b"));
+		clock.schedule(PAUSE - 500, () => b.onEvent("lost", nodeOf("a")));
+		for (let at = 0; at < 3 * PAUSE; at += 500) {
+			clock.advance(500);
+			await new Promise((turn) => setImmediate(turn));
+		}
+		expect(changes).toEqual(["a unsure", "b unsure", "b cut-off", "a whole"]);
 	});
 
 	it("a side that does not get it does not continue", async () => {

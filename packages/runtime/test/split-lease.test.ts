@@ -2,13 +2,21 @@
 import { jetstream } from "@nats-io/jetstream";
 import { Kvm } from "@nats-io/kv";
 import { connect, NatsConnectionImpl } from "@nats-io/transport-node";
-import { addLateStream, type NatsServer, startNatsLeafNode, startNatsServer, startProxy } from "@skein/testkit";
+import { realClock } from "@skein/kernel";
+import {
+	addLateStream,
+	createVirtualClock,
+	type NatsServer,
+	startNatsLeafNode,
+	startNatsServer,
+	startProxy,
+} from "@skein/testkit";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { requestLease } from "../src/engine/request-lease.js";
 import { splitLease } from "../src/engine/watch-split.js";
 import { connectNats } from "../src/service/connect-nats.js";
 
-/** Long enough for a busy machine: a fifth of it is the timeout of a claim. */
+/** Long enough for a busy machine: two fifths of it are the timeout of a claim. */
 const PAUSE = 60_000;
 const BUCKET = `skein-split-${3 * PAUSE}`;
 
@@ -105,16 +113,39 @@ it("goes to one side although a cluster ignores the first lookups of the bucket"
 it("a claim has one deadline for all of its requests, and then closes its connection", async () => {
 	const proxy = await startProxy(server.uri, onTestFinished);
 	const held = proxy.hold(".probe");
-	await expect(request(proxy.uri, one, 15_000)).rejects.toThrow("did not decide within 3000 ms");
+	await expect(request(proxy.uri, one, 7_500)).rejects.toThrow("did not decide within 3000 ms");
 	const { near } = await held;
 	await expect.poll(() => near.closed, { timeout: 5_000 }).toBe(true);
+});
+
+it("is acquired although the main thread is blocked for 3 s of the default 10 s", async () => {
+	const clock = createVirtualClock();
+	vi.spyOn(realClock, "schedule").mockImplementation((...args) => clock.schedule(...args));
+	const { request: send } = NatsConnectionImpl.prototype;
+	vi.spyOn(NatsConnectionImpl.prototype, "request").mockImplementation(function (this: NatsConnectionImpl, ...args) {
+		if (args[0].endsWith(".probe")) clock.advance(3_000);
+		return send.apply(this, args);
+	});
+	expect(await request(server.uri, one, 10_000)).toBe(true);
+});
+
+it("a claim dials all listed servers at once, and closes each connection", async () => {
+	const proxies = await Promise.all([1, 2, 3].map(() => startProxy(server.uri, onTestFinished)));
+	const address = `nats://${proxies.map(({ uri }) => new URL(uri).host).join(",")}`;
+	const handshakes = Promise.all(proxies.slice(1).map((proxy) => proxy.hold("CONNECT")));
+	expect(await request(address, one)).toBe(true);
+	// The other handshakes are still in flight. The response to their ping completes them.
+	await expect.poll(() => proxies.map(({ connections }) => connections.length)).toEqual([1, 1, 1]);
+	for (const { near } of await handshakes) near.write("PONG\r\n");
+	const areClosed = () => proxies.map(({ connections }) => connections[0]!.near.closed);
+	await expect.poll(areClosed, { timeout: 5_000 }).toEqual([true, true, true]);
 });
 
 it("is acquired in time although one of the listed servers is silent", async () => {
 	const silent = await startNatsServer();
 	onTestFinished(() => silent.stop());
 	silent.freeze(true);
-	// Each claim dials the servers in a random order.
-	const claims = Array.from({ length: 12 }, () => request(`${silent.uri},127.0.0.1:${server.port}`, one, 30_000));
+	// The client alone would dial the servers in a random order.
+	const claims = Array.from({ length: 12 }, () => request(`${silent.uri},127.0.0.1:${server.port}`, one, 15_000));
 	expect(await Promise.all(claims)).toEqual(claims.map(() => true));
 });

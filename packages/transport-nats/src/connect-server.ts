@@ -29,6 +29,8 @@ export interface ServerOptions extends NatsOptions {
 	readonly address: NatsAddress;
 	/** Further servers of the cluster as `host:port`. An earlier connection has announced them. */
 	readonly also: readonly string[];
+	/** The one server to dial, as `host:port`. Its certificate may still be for any host of the address. */
+	readonly only?: string | undefined;
 	/** In milliseconds. */
 	readonly timeout: number;
 }
@@ -46,14 +48,14 @@ export async function connectServer(options: ServerOptions): Promise<NatsConnect
 export const hasLogin = ({ address, credentials, nkey, tls }: Omit<ServerOptions, "also" | "timeout">): boolean =>
 	[address.user, address.token, credentials, nkey, tls?.cert].some((shown) => shown !== undefined);
 
-function toClientOptions({ address, also, timeout, credentials, nkey, tls }: ServerOptions): ClientOptions {
+function toClientOptions({ address, also, only, timeout, credentials, nkey, tls }: ServerOptions): ClientOptions {
 	const authenticator: Authenticator[] = [];
 	if (credentials !== undefined)
 		authenticator.push(credsAuthenticator(Buffer.from(read("nats.credentials", credentials))));
 	if (nkey !== undefined) authenticator.push(nkeyAuthenticator(seedIn(read("nats.nkey", nkey))));
 	return {
 		name: "skein",
-		servers: [...new Set([...address.servers, ...also])],
+		servers: only === undefined ? [...new Set([...address.servers, ...also])] : [only],
 		hosts: address.servers.map(hostOf),
 		timeout,
 		reconnect: false,

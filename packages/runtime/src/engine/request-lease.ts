@@ -5,7 +5,7 @@
 import { jetstream } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
 import type { NatsConnection } from "@nats-io/transport-node";
-import { type LeaseClaim, type LeaseStore, takeLease } from "@skein/cluster";
+import { LEASE_TIMEOUT_SHARE, type LeaseClaim, type LeaseStore, takeLease } from "@skein/cluster";
 import { realClock, waitAtMost } from "@skein/kernel";
 import { parseAddress } from "@skein/transport";
 import type { NatsOptions } from "@skein/transport-nats";
@@ -24,11 +24,6 @@ export interface SplitLeaseOptions {
 
 /** The time to live of a record, as a multiple of the detection time. By then, all sides have asked. */
 const TTL_FACTOR = 3;
-/**
- * The time for a whole claim, as a share of the detection time. The side that has the lease waits only so much longer for the other one
- * to stop (`HEAD_START_SHARE` in `SplitWatch`), and a much later claim could find that the record has expired.
- */
-const TIMEOUT_SHARE = 0.2;
 
 /**
  * Rejects if the server does not respond in time.
@@ -36,9 +31,11 @@ const TIMEOUT_SHARE = 0.2;
  */
 export async function requestLease(options: SplitLeaseOptions, claim: LeaseClaim | undefined): Promise<boolean> {
 	const { address, login, clusterName, detectionMs } = options;
-	const timeout = TIMEOUT_SHARE * detectionMs;
-	// The servers are dialled one after the other, and some may be on the other side of the partition.
-	const connecting = connectNats({ address, login, timeout: timeout / parseAddress(address, "nats").servers.length });
+	const timeout = LEASE_TIMEOUT_SHARE * detectionMs;
+	// Some servers may be on the other side of the partition, and a claim has no time to dial one after the other.
+	const servers = claim === undefined ? [undefined] : parseAddress(address, "nats").servers;
+	const dials = servers.map((only) => connectNats({ address, login, only, timeout }));
+	const connecting = Promise.any(dials).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
 	const request = async (connection: NatsConnection): Promise<{ readonly isHeld: boolean }> => {
 		const life = TTL_FACTOR * detectionMs;
 		// All records of a bucket have the same time to live.
@@ -59,7 +56,7 @@ export async function requestLease(options: SplitLeaseOptions, claim: LeaseClaim
 		return outcome.isHeld;
 	} finally {
 		// This also ends a claim that is late. A failure to connect is reported above.
-		connecting.then((connection) => connection.close()).catch(() => undefined);
+		for (const dial of dials) dial.then((connection) => connection.close()).catch(() => undefined);
 	}
 }
 

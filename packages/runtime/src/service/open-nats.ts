@@ -13,15 +13,23 @@ export interface NatsConnectOptions {
 	readonly login: NatsOptions;
 	/** Further servers of the cluster as `host:port`. An earlier connection has announced them. */
 	readonly also?: readonly string[];
+	/** The one server to dial, as `host:port`. Its certificate may still be for any host of the address. */
+	readonly only?: string | undefined;
 	/** Milliseconds. */
 	readonly timeout: number;
 }
 
 /** Rejects with SKEIN_TRANSPORT_UNREACHABLE, _DENIED or SKEIN_CONFIG_LOAD. */
-export async function openNats({ address, login, also = [], timeout }: NatsConnectOptions): Promise<NatsConnection> {
+export async function openNats({
+	address,
+	login,
+	also = [],
+	only,
+	timeout,
+}: NatsConnectOptions): Promise<NatsConnection> {
 	const parsed = parseAddress(address, "nats");
 	try {
-		const connection = await connectServer({ ...login, address: parsed, also, timeout });
+		const connection = await connectServer({ ...login, address: parsed, also, only, timeout });
 		closeWhenSilent(connection);
 		void warnOfRefusals(connection);
 		return withResponseTimeouts(connection);
