@@ -6,7 +6,7 @@
 export type { BarFlag, ChannelOpening } from "./channel-messages.js";
 export { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "./channel-messages.js";
 export { currentTask, despiteAbort, findCurrentTask } from "./current-task.js";
-export type { BusyFlag } from "./ring/busy-flag.js";
+export { BusyFlag } from "./ring/busy-flag.js";
 export { remainingUntil, SLOT_WORD } from "./ring/call-slots.js";
 export { PeerCalls } from "./ring/peer-calls.js";
 export { type Acknowledgement, PeerReader, PeerWriter } from "./ring/peer-ring.js";

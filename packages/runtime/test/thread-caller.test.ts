@@ -1,7 +1,7 @@
 // Tests what a thread reports to its node about the calls that its tasks make.
 import type { AsyncLocalStorage } from "node:async_hooks";
 import { type Frame, FrameKind, frameKind, frameOrigin, NO_CALL } from "@skein/kernel";
-import "@skein/pool/thread";
+import { BusyFlag, openRing } from "@skein/pool/thread";
 import { registerFunction } from "@skein/registry";
 import { expect, it } from "vitest";
 import { Spawner } from "../src/spawner.js";
@@ -18,6 +18,7 @@ it.each([
 	const makers: number[] = [];
 	const caller = new ThreadCaller(1, { items: 1, bytes: 1 });
 	caller.connect({
+		busy: new BusyFlag(openRing(new SharedArrayBuffer(64))),
 		send: ({ view, start }: Frame) => {
 			if (frameKind(view, start) === FrameKind.call) makers.push(frameOrigin(view, start));
 		},

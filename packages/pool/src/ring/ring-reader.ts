@@ -7,8 +7,8 @@
  * R1  a frame stays readable and unchanged until `free` has passed it.
  * R2  `sleep` never sleeps while something published was not read: see W3 of the writer.
  */
-import { type Frame, frameLength } from "@skein/kernel";
-import { around, paddedSize, RING_BYTES, type RingMemory, WORD } from "./ring-memory.js";
+import { type Frame, FrameKind, frameCall, frameKind, frameLength } from "@skein/kernel";
+import { around, claim, IN_RING, paddedSize, RING_BYTES, type RingMemory, WORD } from "./ring-memory.js";
 
 /** After this many bytes that were read and not freed, the writer is notified even in the middle of a run. */
 const FREE_AT_BYTES = RING_BYTES / 4;
@@ -45,6 +45,17 @@ export class RingReader {
 		const index = position & (RING_BYTES - 1);
 		const length = frameLength(this.memory.view, index);
 		return around(position + (length === 0 ? RING_BYTES - index : paddedSize(length)));
+	}
+
+	/** Withdraws a call that was seen and has not started. Returns false if there is none. */
+	withdraw(call: number): boolean {
+		const { memory } = this;
+		for (let position = this.head; position !== this.seen; position = this.after(position)) {
+			const at = this.at(position);
+			if (at < 0 || frameCall(memory.view, at) !== call || frameKind(memory.view, at) !== FrameKind.call) continue;
+			if (claim(memory, at, IN_RING.withdrawn)) return true;
+		}
+		return false;
 	}
 
 	/** The position up to which frames can be read now. */

@@ -4,7 +4,7 @@ import type { ChannelOpening } from "../channel-messages.js";
 import type { FrameSender } from "../frame-sender.js";
 import type { BusyFlag } from "../ring/busy-flag.js";
 import { CallSlots } from "../ring/call-slots.js";
-import type { DirectInbox } from "./direct-inbox.js";
+import { DirectInbox } from "./direct-inbox.js";
 import type { DirectTasks } from "./direct-tasks.js";
 
 export interface ChannelServer {
@@ -25,6 +25,12 @@ export interface DirectPort {
 	readonly inbox: DirectInbox;
 	/** Wakes the node for what was sent to it, before the turn is over. */
 	readonly flush: () => void;
+}
+
+export function openDirectPort(tasks: DirectTasks, busy: BusyFlag, sender: FrameSender): DirectPort {
+	// A message may block the thread.
+	const flush = (): void => void sender.flush();
+	return { tasks, inbox: new DirectInbox(tasks, busy, flush), flush };
 }
 
 export interface NestedCalls {

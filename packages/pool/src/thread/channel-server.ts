@@ -35,9 +35,15 @@ import { claim, IN_RING, openRing, ringFlags, WORD } from "../ring/ring-memory.j
 import { RingReader } from "../ring/ring-reader.js";
 import { RingWriter } from "../ring/ring-writer.js";
 import { followNode, Spinner } from "../ring/spinner.js";
-import { type ChannelServer, type NestedCalls, openSpawnPort, type SpawnPort } from "./channel-roles.js";
+import {
+	type ChannelServer,
+	type NestedCalls,
+	openDirectPort,
+	openSpawnPort,
+	type SpawnPort,
+} from "./channel-roles.js";
 import { reportMemory, reportPreload } from "./control-replies.js";
-import { DirectInbox, TIME_SLICE_MS } from "./direct-inbox.js";
+import { TIME_SLICE_MS } from "./direct-inbox.js";
 import { DirectTasks } from "./direct-tasks.js";
 import { enteredStores, resetEnteredStores } from "./entered-stores.js";
 import { FunctionLoader } from "./function-loader.js";
@@ -98,10 +104,8 @@ class Server implements ChannelServer {
 		this.#tasks = new Tasks({ ...options, sender, hold: this.#hold });
 		const watched = opening.isOwnThread ? undefined : this.#ring.memory.words;
 		const direct = opening.direct && new DirectTasks(options, opening.direct, watched);
-		// A message may block the thread.
-		const flush = (): void => void this.#sender.flush();
 		this.busy = new BusyFlag(this.#ring.memory);
-		this.direct = direct && { tasks: direct, inbox: new DirectInbox(direct, this.busy, flush), flush };
+		this.direct = direct && openDirectPort(direct, this.busy, this.#sender);
 		this.#tasks.kept.poll = () => this.#pollBetweenTurns();
 		this.spawns = openSpawnPort(opening, this.#sender, this.#tasks.kept.poll);
 		this.#isOwnThread = opening.isOwnThread === true;
@@ -209,17 +213,7 @@ class Server implements ChannelServer {
 			this.#tasks.hurry(call);
 			this.direct?.tasks.hurry();
 		} else if (mode === AbortMode.keep) this.#tasks.kept.add(call);
-		else this.#abort(call);
-	}
-
-	#abort(call: number): void {
-		if (this.#tasks.abort(call)) return;
-		const { memory } = this.#ring;
-		for (let position = this.#ring.head; position !== this.#ring.seen; position = this.#ring.after(position)) {
-			const at = this.#ring.at(position);
-			if (at < 0 || frameCall(memory.view, at) !== call || frameKind(memory.view, at) !== FrameKind.call) continue;
-			if (claim(memory, at, IN_RING.withdrawn)) this.#tasks.withdrawn(call);
-		}
+		else if (!this.#tasks.abort(call) && this.#ring.withdraw(call)) this.#tasks.withdrawn(call);
 	}
 
 	/** Returns false if the time slice is over, or direct messages come first. */

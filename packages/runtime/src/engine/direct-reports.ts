@@ -21,6 +21,7 @@ export class DirectReports {
 	#timer: Timer | undefined;
 	#onIdle: (() => void)[] = [];
 
+	/** @internal */
 	constructor(areThreadsIdle: (() => boolean) | undefined) {
 		this.#areThreadsIdle = areThreadsIdle;
 	}

@@ -71,7 +71,7 @@ export interface UpcallOptions {
 	/** The number of threads in the cluster. */
 	readonly threads: () => number;
 	readonly planFor: PlanFor;
-	/** Undefined in a simulated node, whose timers would have to simulate each poll. */
+	/** @internal Undefined in a simulated node, whose timers would have to simulate each poll. */
 	readonly areThreadsIdle: (() => boolean) | undefined;
 }
 

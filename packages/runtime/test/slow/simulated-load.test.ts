@@ -1,5 +1,6 @@
 import { type Frame, FrameKind, frameCall, frameKind } from "@skein/kernel";
 import { AdmittedCall, CallIndex, createNode } from "@skein/node";
+import { BusyFlag, openRing } from "@skein/pool/thread";
 import { registerFunction } from "@skein/registry";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
@@ -65,6 +66,7 @@ it("aborting many calls of a thread's tasks, or reading how far they are, does n
 	const answered = new Set<number>();
 	const thread = new ThreadCaller(9, { items: 1, bytes: 1 });
 	thread.connect({
+		busy: new BusyFlag(openRing(new SharedArrayBuffer(64))),
 		send: (frame) => {
 			if (frameKind(frame.view, frame.start) !== FrameKind.define) owner!.onUpcall(origin, frame);
 		},
