@@ -1,6 +1,5 @@
 // Tests that the work which a spawned actor has left in its thread keeps the program running, and that idle resources do not.
 import { expect, it } from "vitest";
-import { runCommand } from "../../support/run-command.js";
 import { userProject } from "../../support/user-project.js";
 
 const ROLLDOWN = JSON.stringify(import.meta.resolve("rolldown"));
@@ -13,8 +12,6 @@ if (!isMainThread && workerData !== "nested") new Worker("setInterval(() => {}, 
 async function runInBackground(body: string, ...flags: string[]) {
 	using project = userProject({
 		"preload.js": PRELOAD,
-		"node_modules/agent/package.json": '{ "type": "module", "main": "index.js" }',
-		"node_modules/agent/index.js": PRELOAD,
 		"app.js": `import { execSync } from "node:child_process";
 import { scrypt } from "node:crypto";
 import { once } from "node:events";
@@ -64,31 +61,8 @@ it.each([
 	expect(await runInBackground(body, "--pending-deprecation")).toEqual({ code: 0, stderr: "", notes: ["disposed"] });
 });
 
-it.each([
-	["--import", "./preload.js"],
-	["--import", "agent"],
-	["--require", "./node_modules/agent/index.js"],
-])("a program ends although %s %s has started a worker in the thread of its actor", async (...flags) => {
-	const body = 'note(process.env.NODE_OPTIONS?.includes("--require") === true)';
-	expect(await runInBackground(body, ...flags)).toEqual({ code: 0, stderr: "", notes: ["false", "disposed"] });
-});
-
-it("a preloaded worker holds no program whose NODE_OPTIONS has a flag that threads refuse", async () => {
-	using project = userProject({
-		"node_modules/agent/index.mjs": PRELOAD,
-		"app.js": `import { actor, spawnActor } from "skein";
-export class Idle {
-	flags() {
-		return process.execArgv;
-	}
-}
-actor(Idle);
-console.log(...await spawnActor(Idle).flags());`,
-	});
-	const env = { NODE_OPTIONS: "--title=app --require agent/index.mjs", SKEIN_POOL_THREADS: "1" };
-	const args = ["--import", "skein/register", "app.js"];
-	const result = await runCommand(process.execPath, args, { cwd: project.folder, env });
-	expect(result).toMatchObject({ code: 0, stdout: "--import skein/register\n", stderr: "" });
+it("a program ends although a preloaded module has started a worker in the thread of its actor", async () => {
+	expect(await runInBackground("", "--import", "./preload.js")).toEqual({ code: 0, stderr: "", notes: ["disposed"] });
 });
 
 it("a program ends although a worker of its actor is in a system call that only the disposer ends", async () => {

@@ -28,7 +28,6 @@ const MAX_YOUNG_GENERATION_MB = 48;
 
 /** All long flags but the common ones that threads know. */
 const MAY_BE_UNKNOWN_FLAG = /^--(?!(?:import|require|eval|print|env-file|conditions|loader)$)/;
-const PRELOAD = /^(?:--import|--require|-r)[= ](?!"?skein\/)/;
 const PRELOADED_PATH = /^(?:--import|--require|-r)[= ]"?(?:\.|\/|file:|[A-Za-z]:)/;
 
 /** Returns what `start` returns. It is called again if Node.js refuses the options. */
@@ -38,25 +37,18 @@ export function withWorkerOptions<T>(
 	start: (options: WorkerOptions) => T,
 ): T {
 	const options = { argv: [...args], resourceLimits: { ...stackLimit(), ...youngGenerationLimit(), ...limits } };
-	const preloads = findPreloads();
-	const hasOwnFile = preloads.some((flag) => PRELOADED_PATH.test(flag) && !flag.includes("node_modules"));
-	// Bun and Deno do not check a thread's event loop, so they need not know its workers.
-	if (!hasOwnFile && (preloads.length === 0 || platform.isBun || platform.isDeno))
-		return startWithFlags(options, start);
-	const watcher = fileURLToPath(new URL("../thread/watch-workers.cjs", import.meta.url));
-	const guard = fileURLToPath(new URL("../thread/guard-preloads.cjs", import.meta.url));
+	if (!preloadsOwnFile()) return startWithFlags(options, start);
 	// Node.js preloads the modules of this variable first.
-	const first = (hasOwnFile ? [watcher, guard] : [watcher]).map((path) => `--require ${JSON.stringify(path)}`);
-	const NODE_OPTIONS = first.concat(process.env.NODE_OPTIONS ?? []).join(" ");
+	const guard = `--require ${JSON.stringify(fileURLToPath(new URL("../thread/guard-preloads.cjs", import.meta.url)))}`;
+	const NODE_OPTIONS = [guard, process.env.NODE_OPTIONS ?? []].flat().join(" ");
 	try {
 		return startWithFlags({ ...options, env: { ...process.env, NODE_OPTIONS } }, start, joinValues(process.execArgv));
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code !== "ERR_WORKER_INVALID_EXEC_ARGV") throw error;
 		const message =
 			"a flag in NODE_OPTIONS is not allowed for worker threads, so Skein cannot keep preloaded modules from overwriting their files in each thread; pass that flag on the command line instead";
-		if (hasOwnFile) warnAtOnce("SKEIN_NODE_SURROUNDINGS", message, (error as Error).message);
-		// This is early enough for the watcher, because Node.js announces a worker in the next tick.
-		return startWithFlags(options, start, ["--require", watcher, ...joinValues(process.execArgv)]);
+		warnAtOnce("SKEIN_NODE_SURROUNDINGS", message, (error as Error).message);
+		return startWithFlags(options, start);
 	}
 }
 
@@ -67,11 +59,10 @@ function joinValues(flags: readonly string[]): string[] {
 	return flags.flatMap((flag, at) => (isValue(at) ? [] : isValue(at + 1) ? `${flag}=${flags[at + 1]}` : flag));
 }
 
-/** The flags that preload other modules than Skein's. */
-function findPreloads(): string[] {
+function preloadsOwnFile(): boolean {
 	const flags = [...readConfigFlags(), process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" ").split(/ +(?=-)/);
 	const skein = new URL("..", import.meta.url).href;
-	return flags.filter((flag) => PRELOAD.test(flag) && !flag.includes(skein));
+	return flags.some((flag) => PRELOADED_PATH.test(flag) && !flag.includes("node_modules") && !flag.includes(skein));
 }
 
 /** Calls `start`, and calls it again without the flags that Node.js refuses for a thread. */

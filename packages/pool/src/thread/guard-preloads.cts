@@ -46,6 +46,18 @@ wrap(fs, "createWriteStream", (args) => {
 });
 syncBuiltinESMExports();
 
+// The end of a program does not wait for the workers of a thread. See `loop-activity.ts`.
+const workers = new Set<import("node:worker_threads").Worker>();
+Reflect.set(globalThis, Symbol.for("skein.nested-workers"), workers);
+process.on("worker", (worker) => {
+	workers.add(worker.once("exit", () => workers.delete(worker)));
+});
+
+// Child processes must not inherit this module.
+const given = /^--require "[^"]*guard-preloads[^"]*"(?: (.*))?$/s.exec(process.env.NODE_OPTIONS ?? "");
+if (given?.[1] !== undefined) process.env.NODE_OPTIONS = given[1];
+else if (given !== null) delete process.env.NODE_OPTIONS;
+
 function wrap(owner: object, name: string, guard: Guard): void {
 	const methods = owner as Record<string, (...args: unknown[]) => unknown>;
 	methods[name] = new Proxy(methods[name]!, {

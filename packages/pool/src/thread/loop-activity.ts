@@ -24,7 +24,7 @@ const PROBE_MS = 5;
 /** The tick of a keyed actor makes the thread busy for a moment, so a busy thread is checked this often, once a millisecond. */
 const MAX_CHECKS = 10;
 
-/** `watch-workers.cts` adds the workers that preloaded modules start. */
+/** `guard-preloads.cts` adds the workers that preloaded modules start. */
 const workers: Set<Worker> = globalSlot("skein.nested-workers", () => new Set());
 /** Sessions share a probe. A second one would hide the listener that keeps the thread from ending. */
 const probe: { hasCalls?: () => boolean; result?: Promise<LoopActivity> } = globalSlot("skein.loop-probe", () => ({}));
