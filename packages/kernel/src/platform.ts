@@ -20,6 +20,8 @@ export const platform = {
 		!("Bun" in globalThis || "Deno" in globalThis) && Number.parseInt(process.versions.node, 10) >= 26,
 	/** Whether Node runs with `--permission` or `--permission-audit`. Both disable `fsync`, `fdatasync`, `fchmod` and `fchown` for all files. */
 	hasPermissionModel: process.permission !== undefined,
+	/** `NODE_OPTIONS` when Skein was loaded. A program may change the variable for its child processes. */
+	nodeOptions: process.env.NODE_OPTIONS,
 	/** Whether `performance.now()` counts from the same moment in all threads of a process. */
 	hasSharedClock: !("Bun" in globalThis || "Deno" in globalThis),
 };

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { setEnvironmentData } from "node:worker_threads";
-import { FrameKind, isSkeinError } from "@skein/kernel";
+import { FrameKind, isSkeinError, platform } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ChannelSupervisor } from "../src/host/channel-supervisor.js";
@@ -28,8 +28,8 @@ describe("a thread", () => {
 	});
 
 	it("that dies in a preloaded module is retried, and at last the calls learn why (H2)", async () => {
-		vi.stubEnv("NODE_OPTIONS", "--require /nowhere/preload.cjs");
-		onTestFinished(() => void vi.unstubAllEnvs());
+		const options = vi.spyOn(platform, "nodeOptions", "get").mockReturnValue("--require /nowhere/preload.cjs");
+		onTestFinished(() => options.mockRestore());
 		await using pool = startPool(2);
 		const { value } = await pool.call("add", 1, 2).reply;
 		expect((value as Error).message).toContain("/nowhere/preload.cjs");

@@ -44,6 +44,22 @@ it.each([
 	]);
 });
 
+it.each([[[]], [["--import", "./empty.mjs"]]])(
+	"threads do not preload what a program has put into NODE_OPTIONS for its child processes: %j",
+	async (flags) => {
+		using project = userProject({
+			"empty.mjs": "",
+			"job.mjs": FILES["job.mjs"],
+			"app.mjs": `import { spawnFn } from "skein";
+import { job } from "./job.mjs";
+process.env.NODE_OPTIONS = "--require ./of-child.cjs";
+console.log(await spawnFn(job));`,
+		});
+		const { stdout, stderr } = await project.node(...flags, "app.mjs");
+		expect(stdout, stderr).toBe("--require ./of-child.cjs\n");
+	},
+);
+
 it.each(["cpSync", "await promises.cp"])("%s in a preloaded module keeps the program's files", async (copy) => {
 	using project = userProject({
 		"seed/rows.txt": "head ",

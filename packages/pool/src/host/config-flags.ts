@@ -1,6 +1,6 @@
 /** Reads the flags in the file of Node's `--config-file`. Node.js applies them, but lists them neither in `execArgv` nor in `NODE_OPTIONS`. */
 import { readFileSync } from "node:fs";
-import { errorMessage } from "@skein/kernel";
+import { errorMessage, platform } from "@skein/kernel";
 import { warnAtOnce } from "../disposal.js";
 
 interface NodeConfig {
@@ -15,7 +15,7 @@ let flags: readonly string[] | undefined;
 
 export function readConfigFlags(): readonly string[] {
 	// Node.js then ignores the options of the file, even if the variable is empty.
-	if (process.env.NODE_OPTIONS !== undefined) return [];
+	if (platform.nodeOptions !== undefined) return [];
 	const file = process.execArgv.flatMap((flag) => CONFIG_FILE.exec(flag)?.[1] ?? []).at(-1);
 	try {
 		flags ??= file === undefined ? [] : flagsOf(JSON.parse(readFileSync(file, "utf8")));

@@ -40,9 +40,10 @@ export function withWorkerOptions<T>(
 	if (!preloadsOwnFile()) return startWithFlags(options, start);
 	// Node.js preloads the modules of this variable first.
 	const guard = `--require ${JSON.stringify(fileURLToPath(new URL("../thread/guard-preloads.cjs", import.meta.url)))}`;
-	const NODE_OPTIONS = [guard, process.env.NODE_OPTIONS ?? []].flat().join(" ");
+	const NODE_OPTIONS = [guard, platform.nodeOptions ?? []].flat().join(" ");
+	const env = { ...process.env, NODE_OPTIONS, SKEIN_NODE_OPTIONS: JSON.stringify(process.env.NODE_OPTIONS ?? null) };
 	try {
-		return startWithFlags({ ...options, env: { ...process.env, NODE_OPTIONS } }, start, joinValues(process.execArgv));
+		return startWithFlags({ ...options, env }, start, joinValues(process.execArgv));
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code !== "ERR_WORKER_INVALID_EXEC_ARGV") throw error;
 		const message =
@@ -60,7 +61,7 @@ function joinValues(flags: readonly string[]): string[] {
 }
 
 function preloadsOwnFile(): boolean {
-	const flags = [...readConfigFlags(), process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" ").split(/ +(?=-)/);
+	const flags = [...readConfigFlags(), platform.nodeOptions ?? "", ...process.execArgv].join(" ").split(/ +(?=-)/);
 	const skein = new URL("..", import.meta.url).href;
 	return flags.some((flag) => PRELOADED_PATH.test(flag) && !flag.includes("node_modules") && !flag.includes(skein));
 }

@@ -53,10 +53,11 @@ process.on("worker", (worker) => {
 	workers.add(worker.once("exit", () => workers.delete(worker)));
 });
 
-// Child processes must not inherit this module.
-const given = /^--require "[^"]*guard-preloads[^"]*"(?: (.*))?$/s.exec(process.env.NODE_OPTIONS ?? "");
-if (given?.[1] !== undefined) process.env.NODE_OPTIONS = given[1];
-else if (given !== null) delete process.env.NODE_OPTIONS;
+// Child processes get the program's value, and not this module.
+const given = JSON.parse(process.env.SKEIN_NODE_OPTIONS ?? "null") as string | null;
+delete process.env.SKEIN_NODE_OPTIONS;
+if (given === null) delete process.env.NODE_OPTIONS;
+else process.env.NODE_OPTIONS = given;
 
 function wrap(owner: object, name: string, guard: Guard): void {
 	const methods = owner as Record<string, (...args: unknown[]) => unknown>;
