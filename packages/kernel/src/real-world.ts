@@ -52,7 +52,8 @@ export class KeepAlive {
 
 	/** Stops it permanently. */
 	close(): void {
-		clearInterval(this.#timer);
+		// A fake `clearInterval` ignores a real timer.
+		clearInterval(this.#timer.unref());
 	}
 }
 
