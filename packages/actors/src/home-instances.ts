@@ -9,7 +9,7 @@ import { HomeSession, Redirect } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
 import { type PlannedMove, PlannedMoves } from "./planned-moves.js";
 import { Predecessors } from "./predecessors.js";
-import { areIdle, endSessions } from "./program-end.js";
+import { endSessions, IdleRounds } from "./program-end.js";
 import { DRAINED } from "./restart-budget.js";
 import { SpawnPlacements } from "./spawn-placements.js";
 import { ThreadChoice } from "./thread-choice.js";
@@ -39,6 +39,7 @@ const NO_ARGUMENTS = [] as const;
 export class HomeInstances {
 	readonly moves: PlannedMoves = new PlannedMoves();
 	readonly placements: SpawnPlacements;
+	readonly #idleRounds = new IdleRounds<Session>();
 	readonly #options: HomeInstancesOptions;
 	readonly #sessions = new Map<string, Session>();
 	readonly #threads: ThreadChoice;
@@ -157,7 +158,7 @@ export class HomeInstances {
 
 	/** Resolves with true if the threads have nothing to do for actors that `spawnActor` created. */
 	isIdle(): Promise<boolean> {
-		return areIdle([...this.#sessions.values()]);
+		return this.#idleRounds.areIdle([...this.#sessions.values()]);
 	}
 
 	findSession(id: string): Session | undefined {

@@ -36,7 +36,7 @@ const GRACE_PERIOD_MS = 10_000;
 const COUNT_TIMEOUT_MS = 2_000;
 /** The bounds of the backoff between two polls. */
 const MIN_POLL_MS = 10;
-const MAX_POLL_MS = 1_000;
+const MAX_POLL_MS = 500;
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 /** The listeners that `skein run --profile` and progress bars add are not the program's. */
@@ -89,13 +89,22 @@ export class ProgramEnd {
 }
 
 /**
- * A thread may pass work to one that has already responded. So all are asked twice, and if no spawned actor has passed work on in
- * between, none has any left. What keyed actors send does not count, because their timers must not keep a program alive.
+ * A thread may pass work to one that has already responded, or start a chain of messages while it is asked. So the actors are idle only if
+ * two rounds agree that no spawned actor has passed work on, with a `beforeExit` between them, at which no message was in flight.
+ * What keyed actors send does not count, because their timers must not keep a program alive.
  */
-export async function areIdle(sessions: readonly { findIdleMark(): Promise<IdleMark> }[]): Promise<boolean> {
-	const ask = (): Promise<IdleMark[]> => Promise.all(sessions.map((session) => session.findIdleMark()));
-	const marks = await ask();
-	return !marks.includes(false) && (sessions.length < 2 || (await ask()).every((mark, at) => mark === marks[at]));
+export class IdleRounds<Session extends { findIdleMark(): Promise<IdleMark> }> {
+	/** Those of the last round in which no thread was busy. */
+	#marks = new Map<Session, IdleMark>();
+
+	/** Called once for each `beforeExit`. */
+	async areIdle(sessions: readonly Session[]): Promise<boolean> {
+		const before = this.#marks;
+		const marks = await Promise.all(sessions.map((session) => session.findIdleMark()));
+		if (marks.includes(false)) return false;
+		this.#marks = new Map(sessions.map((session, at) => [session, marks[at]!]));
+		return sessions.every((session, at) => before.get(session) === marks[at]);
+	}
 }
 
 export async function endSessions(

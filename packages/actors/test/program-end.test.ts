@@ -1,7 +1,7 @@
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { HostedSessions } from "../src/host-actor.js";
-import { areIdle, type EndingSession, endSessions } from "../src/program-end.js";
+import { type EndingSession, endSessions, IdleRounds } from "../src/program-end.js";
 
 const never = () => new Promise<never>(() => undefined);
 const session = (parts: Partial<EndingSession>): EndingSession => ({
@@ -67,5 +67,6 @@ it.each([
 	["has sent a message since it responded", [7, 8], false],
 ])("whether a program is idle if one of its threads %s", async (_, marks, isIdle) => {
 	const sessions = [{ findIdleMark: async () => 3 }, { findIdleMark: async () => marks.shift()! }];
-	expect(await areIdle(sessions)).toBe(isIdle);
+	const rounds = new IdleRounds();
+	expect([await rounds.areIdle(sessions), await rounds.areIdle(sessions)]).toEqual([false, isIdle]);
 });

@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { userProject } from "../../support/user-project.js";
 
 const PROGRAM = `
+import { mock } from "node:test";
 import { threadId } from "node:worker_threads";
 import { actor, actorOf, currentActor, spawnActor, tell } from "skein";
 
@@ -19,6 +20,7 @@ export class Peer {
 	async link(next) { this.next = next; await next.thread(); }
 	tick(kind, to) { currentActor().every(5, () => SENDERS[kind](to)); }
 	add() { this.seen += 1; }
+	tellSoon(to) { setTimeout(() => tell(to).tellOn(10_000, 0), 4); }
 	relay(to) { tell(to).add(); }
 	async tellOn(left, microtasks) {
 		for (let step = 0; step < microtasks; step += 1) await null;
@@ -45,8 +47,12 @@ await first.link(second);
 await second.link(first);
 // The node acknowledges a tell without waiting for the microtasks of its method, and the first tells to another thread take that path.
 if (scenario === "tells") await first.tellOn(10_000, kind === "one thread" ? 200 : 0);
+else if (scenario === "timer") await spawnActor(Peer).tellSoon(first);
 else if (scenario === "calls") tell(first).callOften(10_000);
-else {
+else if (scenario === "fake timers") {
+	await first.callOften(10);
+	mock.timers.enable();
+} else {
 	const target = scenario === "spawned" ? spawnActor(Peer) : first;
 	for (const peer of peers.slice(1)) await peer.tick(kind, target);
 	while ((await target.count()) < 500);
@@ -78,4 +84,12 @@ it.each([
 	["calls", "one thread"],
 ])("a finished program waits for a chain of %s between keyed actors of %s", async (scenario, kind) => {
 	expect(await run(2, scenario, kind)).toEqual(DONE);
+});
+
+it("a finished program waits for a chain of tells that the last timer of a spawned actor starts", async () => {
+	expect(await run(2, "timer", "two threads")).toEqual(DONE);
+});
+
+it("a program ends although it has left fake timers on while its actors called each other", async () => {
+	expect(await run(1, "fake timers", "one thread")).toEqual(DONE);
 });
