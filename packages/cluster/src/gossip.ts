@@ -8,6 +8,8 @@
  *     stay separate.
  * G5  Nodes older than 0.2.0 receive only live nodes, because they want a link to each node that they
  *     know.
+ * G6  A node whose address may not be dialled from here becomes known only by a link. From then on, updates about it count,
+ *     also after that link is lost: they carry the suspicions of other nodes, and its refutation.
  */
 import { type Clock, type Link, MAX_MEMBERS, type MemberUpdate, type Random, type Timer } from "@skein/kernel";
 import { Exchange } from "./exchange.js";
@@ -115,11 +117,12 @@ export class Gossip {
 		for (const reported of members) {
 			if (reported.instance !== instance && reported.address === address()) continue;
 			const linked = findPeer(reported.instance);
-			if (reported.instance !== instance && linked === undefined && !mayDial(reported, peer)) continue;
+			const isReachable = reported.instance === instance || linked !== undefined || mayDial(reported, peer);
+			if (!isReachable && this.roster.find(reported.instance) === undefined) continue;
 			const response = this.#learn(reported, peer);
 			if (response !== undefined) responses.push(response);
 			if (linked !== undefined) this.#vouchFor(linked);
-			else living.push(reported.instance);
+			else if (isReachable) living.push(reported.instance);
 		}
 		// This comes last, because whether a link to a node is wanted depends on the number of nodes.
 		for (const one of living) {

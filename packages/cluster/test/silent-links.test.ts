@@ -45,3 +45,35 @@ describe.each([
 		await all.until(() => all.isAgreed(), 60_000);
 	});
 });
+
+describe("of nodes that may not dial each other's addresses, as on different NATS servers", () => {
+	const NAMES = ["a", "b", "c", "d"];
+	async function linkedBySeeds(): Promise<SimulatedNodes> {
+		const all = new SimulatedNodes({ pings: true, mayDial: false });
+		for (const [at, name] of NAMES.entries()) all.start(name, NAMES.slice(0, at));
+		await all.until(() => all.isAgreed(), 10_000);
+		await all.pass(30_000);
+		return all;
+	}
+
+	it("none is lost while another one reaches it, because it would keep its actors", async () => {
+		const all = await linkedBySeeds();
+		all.part((from, to) => ![from, to].includes("d") || [from, to].includes("a"));
+		await all.pass(60_000);
+		expect(eventsOf(all, "b", "d")).toContain("suspected");
+		for (const name of NAMES) {
+			expect(NAMES.flatMap((other) => eventsOf(all, name, other))).not.toContain("lost");
+			expect(all.of(name).split.standing).toBe("whole");
+		}
+	});
+
+	it("the majority continues three idle timeouts after a partition", async () => {
+		const all = await linkedBySeeds();
+		all.part((from, to) => (from === "d") === (to === "d"));
+		const standings = (): string[] => NAMES.map((name) => all.of(name).split.standing);
+		await all.pass(25_000);
+		expect(standings()).toEqual(["unsure", "unsure", "unsure", "cut-off"]);
+		await all.pass(8_000);
+		expect(standings()).toEqual(["whole", "whole", "whole", "cut-off"]);
+	});
+});

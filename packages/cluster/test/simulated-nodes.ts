@@ -32,6 +32,8 @@ export interface SimulatedNodesOptions {
 	 * says so.
 	 */
 	readonly pings?: boolean;
+	/** Whether nodes may dial the addresses that others report. Default: yes. */
+	readonly mayDial?: boolean;
 }
 
 /** The milliseconds that a message takes. */
@@ -211,6 +213,7 @@ export class SimulatedNodes {
 			describe: () => ({ node: { ...node }, functions }),
 			useOf: () => 0,
 			fits: () => true,
+			mayDial: () => this.#options.mayDial ?? true,
 			seeds: seeds.map((seed) => `memory://${seed}`),
 			dial: (uri) => this.#dial(name, uri.slice("memory://".length)),
 			onLink: (link, peer) => this.#attach(link as End, peer, name),
