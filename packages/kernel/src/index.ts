@@ -278,8 +278,7 @@ export { drawOrigin, MAX_SLOTS, SLOT_MASK, SlotTable } from "./slot-table.js";
 export { splitLines } from "./split-lines.js";
 export { receiveRequests, startSqliteThread } from "./sqlite-exit.js";
 export { guardLog, warnOfLostLog } from "./sqlite-log.js";
-export { syncDirectory } from "./sync-directory.js";
-export { SYNC_FLAG, syncFile } from "./sync-file.js";
+export { SYNC_FLAG, syncDirectory, syncFile } from "./sync-to-disk.js";
 export { findSystemCalls, lazySystemCalls, MADV_COLLAPSE, MADV_HUGEPAGE } from "./system-calls.js";
 export {
 	type ExactTime,
