@@ -14,7 +14,7 @@ import { actorGone, internString } from "./actor-call.js";
 import { type ActorAddress, type ActorRequest, HomeActor, type StartHints } from "./home-actor.js";
 import { HomeInstances } from "./home-instances.js";
 import type { PlannedMove } from "./planned-moves.js";
-import { type ProgramActors, ProgramEnd, waitsForSignal } from "./program-end.js";
+import { type Activity, type ProgramActors, ProgramEnd, waitsForSignal } from "./program-end.js";
 import { RestartBudget } from "./restart-budget.js";
 import type { SupervisorView } from "./supervisor.js";
 
@@ -254,12 +254,12 @@ export class ActorHome implements ProgramActors {
 		return this.#actors.size > 0;
 	}
 
-	async isNeeded(): Promise<boolean> {
-		if (this.#spawnedCount === 0) return false;
+	async findActivity(): Promise<Activity> {
+		if (this.#spawnedCount === 0) return "idle";
 		// Other nodes may call them. Or the program waits for a signal, which does not keep it running by itself.
-		if (this.runtime.address !== "" || waitsForSignal()) return true;
+		if (this.runtime.address !== "" || waitsForSignal()) return "busy";
 		const isInTransition = [...this.#actors.values()].some(({ isSpawned, phase }) => isSpawned && phase !== "running");
-		return isInTransition || !(await this.#instances.isIdle());
+		return isInTransition ? "busy" : this.#instances.findActivity();
 	}
 
 	async endAll(): Promise<void> {

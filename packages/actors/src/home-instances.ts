@@ -9,7 +9,7 @@ import { HomeSession, Redirect } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
 import { type PlannedMove, PlannedMoves } from "./planned-moves.js";
 import { Predecessors } from "./predecessors.js";
-import { endSessions, IdleRounds } from "./program-end.js";
+import { type Activity, endSessions, IdleRounds } from "./program-end.js";
 import { DRAINED } from "./restart-budget.js";
 import { SpawnPlacements } from "./spawn-placements.js";
 import { ThreadChoice } from "./thread-choice.js";
@@ -156,9 +156,9 @@ export class HomeInstances {
 		});
 	}
 
-	/** Resolves with true if the threads have nothing to do for actors that `spawnActor` created. */
-	isIdle(): Promise<boolean> {
-		return this.#idleRounds.areIdle([...this.#sessions.values()]);
+	/** Whether the threads have something to do for actors that `spawnActor` created. */
+	findActivity(): Promise<Activity> {
+		return this.#idleRounds.ask([...this.#sessions.values()]);
 	}
 
 	findSession(id: string): Session | undefined {

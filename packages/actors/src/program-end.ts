@@ -21,11 +21,13 @@ export interface EndingSession {
 	countUnsaved(): Promise<Unsaved | undefined>;
 }
 
+/** `busy`: the program has to keep running because of its actors. `unconfirmed`: the next `beforeExit` decides. */
+export type Activity = "busy" | "unconfirmed" | "idle";
+
 export interface ProgramActors {
 	/** True if there are actors that have not ended. */
 	readonly hasActors: boolean;
-	/** Resolves with true if the program has to keep running because of its actors. */
-	isNeeded(): Promise<boolean>;
+	findActivity(): Promise<Activity>;
 	/** Resolves when all actors have ended, or after the grace period. */
 	endAll(): Promise<void>;
 }
@@ -76,12 +78,16 @@ export class ProgramEnd {
 		if (this.#isBusy || !this.#actors.hasActors) return;
 		this.#isBusy = true;
 		this.#alive.hold();
-		if (await this.#actors.isNeeded()) {
-			await wait(realClock, this.#delay);
-			this.#delay = Math.min(2 * this.#delay, MAX_POLL_MS);
-		} else {
+		const activity = await this.#actors.findActivity();
+		if (activity === "idle") {
 			await this.#actors.endAll();
 			this.close();
+		} else if (activity === "unconfirmed") {
+			// Both rounds must fit between two ticks of a keyed actor whose messages a spawned one passes on.
+			await wait(realClock, 0);
+		} else {
+			await wait(realClock, this.#delay);
+			this.#delay = Math.min(2 * this.#delay, MAX_POLL_MS);
 		}
 		this.#alive.release();
 		this.#isBusy = false;
@@ -94,16 +100,19 @@ export class ProgramEnd {
  * What keyed actors send does not count, because their timers must not keep a program alive.
  */
 export class IdleRounds<Session extends { findIdleMark(): Promise<IdleMark> }> {
-	/** Those of the last round in which no thread was busy. */
-	#marks = new Map<Session, IdleMark>();
+	/** Those of the last round, if it is unconfirmed. */
+	#marks: Map<Session, IdleMark> | undefined;
 
 	/** Called once for each `beforeExit`. */
-	async areIdle(sessions: readonly Session[]): Promise<boolean> {
+	async ask(sessions: readonly Session[]): Promise<Activity> {
 		const before = this.#marks;
+		this.#marks = undefined;
 		const marks = await Promise.all(sessions.map((session) => session.findIdleMark()));
-		if (marks.includes(false)) return false;
+		if (marks.includes(false)) return "busy";
+		if (before !== undefined)
+			return sessions.every((session, at) => before.get(session) === marks[at]) ? "idle" : "busy";
 		this.#marks = new Map(sessions.map((session, at) => [session, marks[at]!]));
-		return sessions.every((session, at) => before.get(session) === marks[at]);
+		return "unconfirmed";
 	}
 }
 

@@ -60,13 +60,14 @@ it("a request that is cancelled with the runtime does not make the last count un
 });
 
 it.each([
-	["has been idle between two requests", [0, 0], true],
-	["is of 0.3.0, and idle", [true, true], true],
-	["is busy", [false, false], false],
-	["has got work since it responded", [7, false], false],
-	["has sent a message since it responded", [7, 8], false],
-])("whether a program is idle if one of its threads %s", async (_, marks, isIdle) => {
+	["has been idle between two requests", [0, 0], ["unconfirmed", "idle"]],
+	["is of 0.3.0, and idle", [true, true], ["unconfirmed", "idle"]],
+	["is busy", [false, false], ["busy", "busy"]],
+	["has got work since it responded", [7, false], ["unconfirmed", "busy"]],
+	["has sent a message since it responded", [7, 8], ["unconfirmed", "busy"]],
+	["has passed on the last of its messages", [7, 8, 9, 9], ["unconfirmed", "busy", "unconfirmed", "idle"]],
+])("whether a program is idle if one of its threads %s", async (_, marks, expected) => {
 	const sessions = [{ findIdleMark: async () => 3 }, { findIdleMark: async () => marks.shift()! }];
 	const rounds = new IdleRounds();
-	expect([await rounds.areIdle(sessions), await rounds.areIdle(sessions)]).toEqual([false, isIdle]);
+	for (const activity of expected) expect(await rounds.ask(sessions)).toBe(activity);
 });

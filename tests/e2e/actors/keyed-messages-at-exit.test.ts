@@ -19,6 +19,8 @@ export class Peer {
 	count() { return this.seen; }
 	async link(next) { this.next = next; await next.thread(); }
 	tick(kind, to) { currentActor().every(5, () => SENDERS[kind](to)); }
+	tickThrough(relay, to) { currentActor().every(50, () => tell(relay).relay(to)); }
+	linger() { currentActor().after(400, () => console.log("done")); }
 	add() { this.seen += 1; }
 	tellSoon(to) { setTimeout(() => tell(to).tellOn(10_000, 0), 4); }
 	relay(to) { tell(to).add(); }
@@ -49,7 +51,11 @@ await second.link(first);
 if (scenario === "tells") await first.tellOn(10_000, kind === "one thread" ? 200 : 0);
 else if (scenario === "timer") await spawnActor(Peer).tellSoon(first);
 else if (scenario === "calls") tell(first).callOften(10_000);
-else if (scenario === "fake timers") {
+else if (scenario === "spawned relay") {
+	const relay = spawnActor(Peer);
+	await first.tickThrough(relay, second);
+	await relay.linger();
+} else if (scenario === "fake timers") {
 	await first.callOften(10);
 	mock.timers.enable();
 } else {
@@ -76,6 +82,10 @@ it.each([
 	["call", "spawned"],
 ])("a program ends although timers of keyed actors %s a %s actor thousands of times a second", async (kind, target) => {
 	expect(await run(6, target, kind)).toEqual(DONE);
+});
+
+it("a program ends although a spawned actor passes on each tick of a keyed actor, and was busy for many of them", async () => {
+	expect(await run(2, "spawned relay", "two threads")).toEqual(DONE);
 });
 
 it.each([
