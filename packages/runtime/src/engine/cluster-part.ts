@@ -24,6 +24,7 @@ import { parseAddress } from "@skein/transport";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import type { CallerPart } from "./caller-part.js";
 import { ClusterWarnings, type JoinStages, join } from "./cluster-warnings.js";
+import { dialNode } from "./dial-node.js";
 import { discoverByName } from "./discover-by-name.js";
 import type { Environment } from "./environment.js";
 import { Heartbeats } from "./heartbeats.js";
@@ -137,7 +138,7 @@ export function createClusterPart(
 			if (uri.startsWith(DNS)) return discoverByName(uri.slice(DNS.length), discovery, clock);
 			return transports.get(uri).discover!(uri, discovery);
 		},
-		dial: async (uri) => links.made(await transports.get(uri).dial(uri, setup), uri),
+		dial: (to) => dialNode(to, config, async (uri) => links.made(await transports.get(uri).dial(uri, setup), uri)),
 		instance,
 		address,
 		describe: () => introduction.describe(),

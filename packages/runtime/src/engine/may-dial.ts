@@ -13,17 +13,20 @@ import type { ResolvedConfig } from "../config/resolved-config.js";
 export function mayDial(
 	uri: string,
 	linkAddress: string,
-	{ listen, discovery }: Pick<ResolvedConfig, "listen" | "discovery">,
+	config: Pick<ResolvedConfig, "listen" | "discovery">,
 ): boolean {
 	const address = parse(uri);
 	const sender = parse(linkAddress);
 	if (address === undefined || sender === undefined) return false;
 	if (address.scheme === "memory") return sender.scheme === "memory";
-	if (address.scheme === "nats") {
-		const own = [...discovery.static, ...(listen === undefined ? [] : [listen])].map(parse);
-		return own.some((one) => one?.scheme === "nats" && `${one.servers}` === `${address.servers}`);
-	}
+	if (address.scheme === "nats") return ownServers(config).includes(`${address.servers}`);
 	return !isOfMachine(address) || isOfMachine(sender);
+}
+
+/** The NATS servers through which this node has links. Each entry is the `host:port,host:port` of one address. */
+export function ownServers({ listen, discovery }: Addresses): readonly string[] {
+	const own = [...(listen === undefined ? [] : [listen]), ...discovery.static].map(parse);
+	return [...new Set(own.flatMap((one) => (one?.scheme === "nats" ? [`${one.servers}`] : [])))];
 }
 
 interface Addresses {
