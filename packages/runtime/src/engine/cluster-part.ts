@@ -116,14 +116,18 @@ export function createClusterPart(
 		split?.onEvent(kind, member);
 		self.detached = detached.onEvent(kind, member);
 	};
-	/** How the latest link to each node ends. */
-	const lastLinks = new WeakMap<Member, Link["closed"]>();
+	/** How the latest link to each node ends, and at which address it was made. */
+	const lastLinks = new WeakMap<Member, { readonly closed: Link["closed"]; readonly at: string }>();
 	/** The instances whose last link broke. A peer that has not noticed this yet ignores the hello of the next link. */
 	const broken = new BoundedMap<string, true>(MAX_BROKEN);
 	/** A process that has ended is not on the other side of a network partition. */
 	const noteEnd = async (lost: Member): Promise<void> => {
-		const { error } = (await lastLinks.get(lost)) ?? {};
-		if (await hasEnded(lost.address, clock, error !== undefined && !isSilence(error))) noteMember("left", lost);
+		const last = lastLinks.get(lost);
+		const { error } = (await last?.closed) ?? {};
+		const wasBrokenOff = error !== undefined && !isSilence(error);
+		// Nobody listens here at the socket or loopback address of a node on another machine, even if that node is alive.
+		if (last !== undefined && !wasBrokenOff && !mayDial(lost.address, last.at, config)) return;
+		if (await hasEnded(lost.address, clock, wasBrokenOff)) noteMember("left", lost);
 	};
 	const membership = createMembership({
 		self,
@@ -149,7 +153,7 @@ export function createClusterPart(
 			if (!uri.startsWith("memory:")) warnUnreachable(name, uri, error);
 		},
 		onLink(link, peer) {
-			lastLinks.set(peer, link.closed);
+			lastLinks.set(peer, { closed: link.closed, at: links.addressOf(link) });
 			links.open(link, peer);
 			heartbeats.onLink(link);
 			const missed = broken.delete(peer.instance) ? introduction.everything() : introduction.sinceHello();
