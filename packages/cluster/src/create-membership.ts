@@ -64,6 +64,7 @@ class GossipMembership implements Membership {
 				return node === undefined ? {} : { node, functions: this.#lists.add(functions) };
 			},
 			mayDial: (update, peer) => this.#contacts.mayDial(update, peer),
+			isFullMesh: () => !this.#links.areMany,
 			onUpdate: (update) => {
 				this.#links.forgetNeighbours();
 				if (update.status === "left") this.#contacts.drop(update);

@@ -10,6 +10,8 @@
  *     know.
  * G6  A node whose address may not be dialled from here becomes known only by a link. From then on, updates about it count,
  *     also after that link is lost: they carry the suspicions of other nodes, and its refutation.
+ * G7  In a full mesh, a node without a link counts as alive only because a peer reaches it. So it is suspected again whenever a peer is
+ *     gone. Otherwise nobody would notice its end.
  */
 import { type Clock, type Link, MAX_MEMBERS, type MemberUpdate, type Random, type Timer } from "@skein/kernel";
 import { Exchange } from "./exchange.js";
@@ -42,6 +44,8 @@ export interface GossipOptions {
 	readonly onDiscovered: (update: MemberUpdate, isAtOnce: boolean) => void;
 	/** Whether the address, which the peer has sent, can lead to the same node from here. */
 	readonly mayDial: (update: MemberUpdate, peer: Member) => boolean;
+	/** Whether this node wants a link to each other one. */
+	readonly isFullMesh: () => boolean;
 	/** This is called after each round of gossip. */
 	readonly onRound: () => void;
 	readonly clock: Clock;
@@ -103,6 +107,8 @@ export class Gossip {
 			const { incarnation = 0 } = this.roster.find(instance) ?? {};
 			this.#learn({ instance, name, address, incarnation, status: "left" });
 		}
+		const mayHaveRelayed = peer.address !== "" && !this.isProgram && !this.#isClosed;
+		if (mayHaveRelayed && this.#options.isFullMesh()) this.#suspectUnlinked(peer);
 		this.#watch();
 	}
 
@@ -197,13 +203,17 @@ export class Gossip {
 	 * A peer was lost. If most links were lost at once, this node may be cut off, and can no longer learn which
 	 * of the other nodes are alive. So it suspects them all, and the live ones refute the suspicion.
 	 */
-	#lost({ instance }: Member): void {
-		const { clock, peers, findPeer } = this.#options;
+	#lost(peer: Member): void {
+		const { clock, peers } = this.#options;
 		const now = clock.now();
-		this.roster.suspect(instance, now);
-		if (!this.#lostLinks.isMajorityLost(now, peers().length)) return;
-		for (const one of this.roster.living()) {
-			if (findPeer(one.instance) === undefined) this.roster.suspect(one.instance, now);
+		this.roster.suspect(peer.instance, now);
+		if (this.#lostLinks.isMajorityLost(now, peers().length)) this.#suspectUnlinked(peer);
+	}
+
+	#suspectUnlinked(except: Member): void {
+		const { clock, findPeer } = this.#options;
+		for (const { instance } of this.roster.living()) {
+			if (instance !== except.instance && findPeer(instance) === undefined) this.roster.suspect(instance, clock.now());
 		}
 	}
 

@@ -48,9 +48,9 @@ describe.each([
 
 describe("of nodes that may not dial each other's addresses, as on different NATS servers", () => {
 	const NAMES = ["a", "b", "c", "d"];
-	async function linkedBySeeds(): Promise<SimulatedNodes> {
+	async function linkedBySeeds(names = NAMES): Promise<SimulatedNodes> {
 		const all = new SimulatedNodes({ pings: true, mayDial: false });
-		for (const [at, name] of NAMES.entries()) all.start(name, NAMES.slice(0, at));
+		for (const [at, name] of names.entries()) all.start(name, names.slice(0, at));
 		await all.until(() => all.isAgreed(), 10_000);
 		await all.pass(30_000);
 		return all;
@@ -65,6 +65,38 @@ describe("of nodes that may not dial each other's addresses, as on different NAT
 			expect(NAMES.flatMap((other) => eventsOf(all, name, other))).not.toContain("lost");
 			expect(all.of(name).split.standing).toBe("whole");
 		}
+	});
+
+	it.each(["crashes", "leaves"])(
+		"one that has crashed is lost when the only node that reached it %s (G7)",
+		async (end) => {
+			const all = await linkedBySeeds([...NAMES, "e"]);
+			all.part((from, to) => ![from, to].includes("d") || [from, to].includes("a"));
+			await all.pass(60_000);
+			if (end === "leaves") {
+				await all.of("a").membership.leave();
+				await all.pass(50);
+			}
+			for (const name of ["a", "d"]) all.kill(name);
+			await all.pass(30_000);
+			for (const name of ["b", "c", "e"]) {
+				expect(
+					all
+						.of(name)
+						.membership.members()
+						.map((member) => member.name),
+				).not.toContain("d");
+			}
+		},
+	);
+
+	it("none is lost when a node crashes that is not the only one to reach it (G7)", async () => {
+		const all = await linkedBySeeds([...NAMES, "e"]);
+		all.part((from, to) => ![from, to].includes("d") || [from, to].includes("a"));
+		await all.pass(60_000);
+		all.kill("e");
+		await all.pass(60_000);
+		for (const name of ["a", "b", "c"]) expect(eventsOf(all, name, "d")).not.toContain("lost");
 	});
 
 	it("the majority continues three idle timeouts after a partition", async () => {
