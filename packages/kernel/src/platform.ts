@@ -20,8 +20,10 @@ export const platform = {
 		!("Bun" in globalThis || "Deno" in globalThis) && Number.parseInt(process.versions.node, 10) >= 26,
 	/** Whether Node runs with `--permission` or `--permission-audit`. Both disable `fsync`, `fdatasync`, `fchmod` and `fchown` for all files. */
 	hasPermissionModel: process.permission !== undefined,
-	/** `NODE_OPTIONS` when Skein was loaded. A program may change the variable for its child processes. */
-	nodeOptions: process.env.NODE_OPTIONS,
+	/** The `NODE_OPTIONS` that Node has applied. A program may change the variable for its child processes. */
+	get nodeOptions(): string | undefined {
+		return findNodeOptions();
+	},
 	/** Whether `performance.now()` counts from the same moment in all threads of a process. */
 	hasSharedClock: !("Bun" in globalThis || "Deno" in globalThis),
 };
@@ -64,4 +66,15 @@ export function isAlive(pid: number): boolean {
 	const [state, threads] = [fields?.[0], fields?.[17]];
 	// The state is that of the first thread, which may exit before the others.
 	return state !== "Z" || Number(threads) > 1;
+}
+
+const nodeOptionsAtLoad = process.env.NODE_OPTIONS;
+
+/** Only Linux has the environment of the launch, and that lacks what `--env-file` adds, and what a worker was given. */
+function findNodeOptions(): string | undefined {
+	const { isMainThread } = process.getBuiltinModule("node:worker_threads");
+	const variables = platform.isLinux && isMainThread ? readProc("self/environ") : undefined;
+	if (variables === undefined) return nodeOptionsAtLoad;
+	const hasEnvFile = process.execArgv.some((flag) => flag.startsWith("--env-file"));
+	return /(?:^|\0)NODE_OPTIONS=([^\0]*)/.exec(variables)?.[1] ?? (hasEnvFile ? nodeOptionsAtLoad : undefined);
 }

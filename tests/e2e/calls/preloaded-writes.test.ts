@@ -60,6 +60,39 @@ console.log(await spawnFn(job));`,
 	},
 );
 
+it("threads do not preload what a module has put into NODE_OPTIONS before Skein was loaded", async () => {
+	using project = userProject({
+		"env.mjs": 'process.env.NODE_OPTIONS = "--require ./of-child.cjs";',
+		"job.mjs": FILES["job.mjs"],
+		"app.mjs": `import "./env.mjs";
+import { spawnFn } from "skein";
+import { job } from "./job.mjs";
+console.log(await spawnFn(job));`,
+	});
+	const { stdout, stderr } = await project.node("app.mjs");
+	expect(stdout, stderr).toBe("--require ./of-child.cjs\n");
+});
+
+it("a task's own worker has the program's NODE_OPTIONS, which may come from --env-file", async () => {
+	using project = userProject({
+		".env": 'NODE_OPTIONS="--require ./first.cjs"',
+		"first.cjs": 'if (!require("node:worker_threads").isMainThread) require("node:fs").writeFileSync("out.txt", "");',
+		"job.mjs": `import { once } from "node:events";
+import { Worker } from "node:worker_threads";
+import { distributed } from "skein";
+const code = 'require("node:worker_threads").parentPort.postMessage(process.env.NODE_OPTIONS)';
+export const job = distributed({ id: "job", module: import.meta.url }, () => once(new Worker(code, { eval: true }), "message"));`,
+		"app.mjs": `import { readFileSync, writeFileSync } from "node:fs";
+import { spawnFn } from "skein";
+import { job } from "./job.mjs";
+writeFileSync("out.txt", "kept");
+console.log(...(await spawnFn(job)), readFileSync("out.txt", "utf8"));`,
+	});
+	const options = { cwd: project.folder, env: { NODE_OPTIONS: undefined, SKEIN_POOL_THREADS: "1" } };
+	const { stdout, stderr } = await runCommand(process.execPath, ["--env-file=.env", "app.mjs"], options);
+	expect(stdout, stderr).toBe("--require ./first.cjs kept\n");
+});
+
 it.each(["cpSync", "await promises.cp"])("%s in a preloaded module keeps the program's files", async (copy) => {
 	using project = userProject({
 		"seed/rows.txt": "head ",

@@ -20,7 +20,7 @@ export function createThreadStarter(options: ThreadHostOptions, args: readonly s
 		slicedEntry: options.opening.slicedEntry,
 		compileCache: findCompileCache(),
 	};
-	/** Later threads get the options of the first, even if the program has changed NODE_OPTIONS for its child processes. */
+	/** Later threads get the options that Node has accepted for the first. */
 	let accepted: WorkerOptions | undefined;
 	const start = (worker: WorkerOptions): Piscina => {
 		const piscina = new Piscina({

@@ -53,11 +53,13 @@ process.on("worker", (worker) => {
 	workers.add(worker.once("exit", () => workers.delete(worker)));
 });
 
-// Child processes get the program's value, and not this module.
-const given = JSON.parse(process.env.SKEIN_NODE_OPTIONS ?? "null") as string | null;
-delete process.env.SKEIN_NODE_OPTIONS;
-if (given === null) delete process.env.NODE_OPTIONS;
-else process.env.NODE_OPTIONS = given;
+// Child processes get the program's value, and not this module. A task's own worker loads this module too, and has that value already.
+if (process.env.SKEIN_NODE_OPTIONS !== undefined) {
+	const given = JSON.parse(process.env.SKEIN_NODE_OPTIONS) as string | null;
+	delete process.env.SKEIN_NODE_OPTIONS;
+	if (given === null) delete process.env.NODE_OPTIONS;
+	else process.env.NODE_OPTIONS = given;
+}
 
 function wrap(owner: object, name: string, guard: Guard): void {
 	const methods = owner as Record<string, (...args: unknown[]) => unknown>;
