@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from "vitest";
 
 const FIXTURE = join(import.meta.dirname, "fixtures/write-restricted.mjs");
 
-async function change(how: string) {
+async function change(how: string, flag = "--permission") {
 	const cwd = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), "skein-restricted-")));
 	onTestFinished(() => fs.rmSync(cwd, { recursive: true }));
 	const path = join(cwd, "file");
@@ -17,7 +17,7 @@ async function change(how: string) {
 	fs.writeFileSync(path, "old");
 	if (process.getuid?.() === 0) fs.chownSync(path, 1234, 5678);
 	const before = fs.statSync(path);
-	const flags = ["--permission", "--allow-fs-read=*", `--allow-fs-write=${cwd}`];
+	const flags = [flag, "--allow-fs-read=*", `--allow-fs-write=${cwd}`];
 	const output = await promisify(execFile)(process.execPath, [...flags, FIXTURE, how], { cwd, timeout: 30_000 });
 	return { ...output, before, after: fs.statSync(path), text: fs.readFileSync(path, "utf8") };
 }
@@ -31,6 +31,12 @@ it("another edit replaces the file, keeps its owner, and warns that writers cann
 	const { before, after, text, stderr } = await change("replace");
 	expect([text, after.uid, after.gid]).toEqual(["new", before.uid, before.gid]);
 	expect(stderr).toMatch(/without a check for programs that are writing it.*--allow-child-process/);
+});
+
+it("writers are detected under --permission-audit, which refuses no child process", async () => {
+	const { text, stderr } = await change("replace", "--permission-audit");
+	expect(text).toBe("new");
+	expect(stderr).not.toMatch(/without a check/);
 });
 
 it("a renamed file gets the owner of the one that it replaces", async () => {

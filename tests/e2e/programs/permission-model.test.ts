@@ -57,9 +57,22 @@ it("files are created and replaced, with their mode and one warning", async () =
 	expect([statSync(join(data, "old")).mode & 0o777, readdirSync(data)]).toEqual([0o664, ["inner", "old"]]);
 });
 
-it("a file is not replaced where another user could swap its draft for a link, unless the directory is sticky", async () => {
-	using project = userProject(FILES);
+it("with a umask of 002, a program replaces the files that it has created", async () => {
+	using project = userProject({
+		...FILES,
+		"app.js": `import { writeFile } from "skein/files";
+process.umask(0o002);
+for (const text of ["created", "replaced"]) await writeFile("file:data/inner/new", text);`,
+	});
+	expect(await project.node(...restrict(project), "app.js")).toMatchObject({ code: 0 });
+	const { mode } = statSync(join(project.folder, "data/inner/new"));
+	expect([project.lines("data/inner/new"), mode & 0o777]).toEqual([["replaced"], 0o664]);
+});
+
+it("no mode is set by path where another user could swap the draft for a link, unless the directory is sticky", async () => {
+	using project = userProject({ ...FILES, "app.js": `process.umask(0o022);\n${FILES["app.js"]}` });
 	const data = join(project.folder, "data");
+	chmodSync(join(data, "old"), 0o666);
 	chmodSync(data, 0o777);
 	const refused = await project.node(...restrict(project), "app.js");
 	expect(refused).toMatchObject({ code: 1, stderr: expect.stringMatching(/EACCES: .*other users may replace files/) });

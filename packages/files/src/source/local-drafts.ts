@@ -35,7 +35,7 @@ export async function createDraft(target: string, current: Stats | undefined, wa
 	const mode = wanted ?? (current && Number(current.mode));
 	const previous = current ?? previousOwnership(target);
 	const path = join(dirname(target), name);
-	const file = await fs.open(path, "wx", mode === undefined ? 0o666 : 0o600);
+	const file = await fs.open(path, "wx", initialMode(mode, previous));
 	try {
 		if (previous !== undefined && mode !== undefined && (previous === current || inheritsOwner(mode, previous)))
 			await takeOwner(file, path, previous);
@@ -56,6 +56,13 @@ export async function createDraft(target: string, current: Stats | undefined, wa
 	} finally {
 		await file.close();
 	}
+}
+
+/** A draft is private until it has its group. Under `--permission` it starts with its mode if it can, because `takeMode` may refuse. */
+function initialMode(mode: number | undefined, previous: Ownership | undefined): number {
+	if (mode === undefined) return 0o666;
+	const hasOwnGroup = previous === undefined || Number(previous.gid) === process.getegid?.();
+	return platform.hasPermissionModel && hasOwnGroup ? (mode & 0o777) | 0o200 : 0o600;
 }
 
 /** Inode numbers are reused, so this includes the birth time. */
@@ -127,17 +134,20 @@ type Ownership = Pick<Stats, "uid" | "gid" | "mode">;
 
 /** Sets the mode, if the operating system permits it. */
 export async function takeMode(file: fs.FileHandle, path: string, mode: number): Promise<void> {
-	if (platform.hasPermissionModel && (await mayBeSwapped(file, path))) {
+	if (!platform.hasPermissionModel) return file.chmod(mode).catch(ignoring("EPERM", "ENOTSUP"));
+	const own = await file.stat();
+	if ((own.mode & 0o777) === mode) return;
+	if (await mayBeSwapped(own, path)) {
 		const why = "other users may replace files there, and under --permission a mode cannot be set safely then";
 		throw fileError("EACCES", `${dirname(path)}: ${why}; make the directory writable only for this user`);
 	}
-	await (platform.hasPermissionModel ? fs.chmod(path, mode) : file.chmod(mode)).catch(ignoring("EPERM", "ENOTSUP"));
+	await fs.chmod(path, mode).catch(ignoring("EPERM", "ENOTSUP"));
 }
 
 /** Whether another user could put a link in the file's place, whose target `chmod` would change. */
-async function mayBeSwapped(file: fs.FileHandle, path: string): Promise<boolean> {
+async function mayBeSwapped(own: { readonly uid: number }, path: string): Promise<boolean> {
 	if (platform.isWindows) return false;
-	const [directory, own] = await Promise.all([fs.stat(dirname(path)), file.stat()]);
+	const directory = await fs.stat(dirname(path));
 	const isTrusted = ({ uid }: { uid: number }): boolean => uid === 0 || uid === process.geteuid!();
 	const isProtected = (directory.mode & 0o022) === 0 || ((directory.mode & 0o1000) !== 0 && isTrusted(own));
 	return !(isTrusted(directory) && isProtected);

@@ -3,7 +3,7 @@ import { constants } from "node:fs";
 import * as fs from "node:fs/promises";
 import { keepAliveUntil, platform, realClock, wait } from "@skein/kernel";
 import { fileError } from "../file-error.js";
-import { findState, ignoring, readExactly, type Stats } from "./local-paths.js";
+import { codeOf, findState, ignoring, readExactly, type Stats } from "./local-paths.js";
 
 /** Linux refuses a read lease (F_SETLEASE) on a file that is open for writing. Node has no `fcntl`. */
 const LEASE_SCRIPT =
@@ -20,9 +20,7 @@ export const hasWriter = async (path: string): Promise<boolean> => (await detect
 /** Returns whether a program has the file open for writing, or the reason why that is unknown. */
 function detectWriter(path: string): Promise<boolean | string> {
 	if (!platform.isLinux) return Promise.resolve("detecting writers needs Linux");
-	if (process.permission?.has("child") === false)
-		return Promise.resolve("detecting writers needs --allow-child-process");
-	return new Promise((resolve) => {
+	return new Promise<boolean | string>((resolve) => {
 		const { execFile } = process.getBuiltinModule("node:child_process");
 		execFile("/usr/bin/perl", ["-e", LEASE_SCRIPT, path], { env: {}, timeout: LEASE_TIMEOUT_MS }, (failure, stdout) => {
 			if (failure === null || failure.code === 11) resolve(failure !== null);
@@ -31,6 +29,10 @@ function detectWriter(path: string): Promise<boolean | string> {
 				resolve(`/usr/bin/perl, which detects writers, failed (${failure.code ?? failure.signal})`);
 			else resolve(`a lease on the file was refused (${stdout}); it needs ownership or CAP_LEASE, and a local disk`);
 		});
+	}).catch((error: unknown) => {
+		// `process.permission.has` cannot tell, because it also says no under `--permission-audit`.
+		if (codeOf(error) === "ERR_ACCESS_DENIED") return "detecting writers needs --allow-child-process";
+		throw error;
 	});
 }
 
