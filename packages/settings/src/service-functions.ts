@@ -12,7 +12,7 @@ export const serviceFunctions = {
 		...under(
 			"skein/actors",
 			"host end-thread make make-all stop-all find end ended-ago is-stalled watch supervise dead-letter replaced",
-			"identity seek own activate has-left end-double forget give",
+			"identity seek own activate has-left find-hosted end-double forget give",
 			"move release count members vacate movable move-losses remains report-tells note-tells",
 			"load-state save-state delete-state compare-stores",
 			"publish hear-topic subscribe hosts page",

@@ -140,6 +140,7 @@ it.each<[string, ...unknown[]]>([
 	["skein/actors/supervise", "x", {}, { children: [{ children: [{ entry: ADD }] }] }],
 	["skein/actors/own", { id: `${ADD}\nann` }],
 	["skein/actors/activate", `${ADD}\nann`],
+	["skein/actors/find-hosted", `${ADD}\nann`],
 	["skein/actors/end-double", `${ADD}\nann`],
 ])(
 	"%s does nothing with what its caller may not call, although the caller may use the service",

@@ -11,6 +11,7 @@ import { Departures } from "./departures.js";
 import type { ActivationAddress, Directory, Entry, OwnerResponse } from "./directory.js";
 import { DirectoryOwner } from "./directory-owner.js";
 import { EarlierTells, type EarlierTellsOptions } from "./earlier-tells.js";
+import { HostSearch } from "./host-search.js";
 import { entryOf, identityOf } from "./identity.js";
 import {
 	type ActorLookup,
@@ -59,11 +60,13 @@ export class Identities implements IdentityHandlers {
 	readonly #store: IdentitiesOptions["store"];
 	readonly #onActivation: IdentitiesOptions["onActivation"];
 	readonly #onChange: IdentitiesOptions["onChange"];
+	readonly #revalidate: IdentitiesOptions["revalidate"];
 	readonly #storeCheck: StoreCheck;
 	readonly #handovers: IdentitiesOptions["handovers"];
 	readonly #nodes: NodeNames;
 	readonly #owner: DirectoryOwner;
 	readonly #directory: Directory;
+	readonly #search: HostSearch;
 	readonly #partition: PartitionGuard;
 	readonly #limit: ActiveLimit | undefined;
 	readonly #claims = new OwnerClaims();
@@ -80,8 +83,10 @@ export class Identities implements IdentityHandlers {
 		this.#home = home;
 		this.#onActivation = options.onActivation;
 		this.#onChange = options.onChange;
+		this.#revalidate = revalidate;
 		this.#clock = clock;
 		this.#nodes = new NodeNames(runtime, FIND_ID);
+		this.#search = new HostSearch(this.#nodes, clock);
 		this.#storeCheck = storeCheck;
 		this.#partition = new PartitionGuard(runtime, "it hosts no keyed actors");
 		const activations = this.#activations;
@@ -123,7 +128,8 @@ export class Identities implements IdentityHandlers {
 	}
 
 	find(lookup: ActorLookup): Promise<FoundActor | undefined> {
-		return locateActor(lookup, { runtime: this.#runtime, clock: this.#clock, nodes: this.#nodes, local: this.#owner });
+		const context = { runtime: this.#runtime, clock: this.#clock, nodes: this.#nodes };
+		return locateActor(lookup, { ...context, local: this.#owner, search: this.#search });
 	}
 
 	own(lookup: ActorLookup): Promise<OwnerResponse> {
@@ -152,6 +158,13 @@ export class Identities implements IdentityHandlers {
 		if (isOpen === true) return false;
 		await new Promise((resolve) => this.#home.watch(id, resolve));
 		return true;
+	}
+
+	async findHosted(id: string, isMissed: boolean): Promise<number | undefined> {
+		const key = await this.#activations.get(id)?.catch(() => undefined);
+		if (key === undefined || (isMissed && (await this.hasLeft(id, key)))) return undefined;
+		this.#revalidate(0, id);
+		return key;
 	}
 
 	move(move: Move): Promise<boolean> {

@@ -72,6 +72,8 @@ export interface IdentityHandlers {
 	host(id: string, module: string | undefined, owner?: string, tells?: readonly TellsReport[]): Promise<number>;
 	/** Resolves with true if the actor does not live in that thread of this node. If it is stopping, this waits for the end. */
 	hasLeft(id: string, key: number): Promise<boolean>;
+	/** Resolves with the thread of the actor if it lives on this node. With `isMissed`, one that is stopping counts as ended. */
+	findHosted(id: string, isMissed: boolean): Promise<number | undefined>;
 	/** Ends a duplicate activation. */
 	end(id: string): Promise<void>;
 	/** Called when the activation at that address has ended. */
@@ -150,6 +152,11 @@ export const hostIdentity = distributed(
 export const hasLeft = distributed(
 	{ id: "skein/actors/has-left", ...service },
 	(id: string, key: number): Promise<boolean> => hereFor(id).hasLeft(id, key),
+);
+
+export const findHosted = distributed(
+	{ id: "skein/actors/find-hosted", ...service },
+	(id: string, isMissed: boolean): Promise<number | undefined> => hereFor(id).findHosted(id, isMissed),
 );
 
 export const endIdentity = distributed(

@@ -3,6 +3,7 @@ import { backoff, type Clock, isClusterNode, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import type { OwnerResponse } from "./directory.js";
 import type { DirectoryOwner } from "./directory-owner.js";
+import type { HostSearch } from "./host-search.js";
 import { identityOf, unreachableActor } from "./identity.js";
 import { type ActorLookup, askOwner, type FoundActor } from "./identity-calls.js";
 import { isLastNodeError } from "./node-choice.js";
@@ -16,10 +17,11 @@ interface LookupContext {
 	readonly nodes: NodeNames;
 	/** This node's share of the directory. */
 	readonly local: DirectoryOwner;
+	readonly search: HostSearch;
 }
 
 export async function locateActor(lookup: ActorLookup, context: LookupContext): Promise<FoundActor | undefined> {
-	const { runtime, clock, nodes, local } = context;
+	const { runtime, clock, nodes, local, search } = context;
 	await runtime.settled;
 	let { isMissed } = lookup;
 	const { entry } = identityOf(lookup.id)!;
@@ -27,7 +29,8 @@ export async function locateActor(lookup: ActorLookup, context: LookupContext): 
 	for (let attempt = 1; ; attempt += 1) {
 		const owner = local.directory.ownerOf(lookup.id);
 		try {
-			const { isOwner, spot: address, isNew } = await ask(owner, { ...lookup, isMissed, needsMethods }, context);
+			const request = { ...lookup, isMissed, needsMethods };
+			const { isOwner, spot: address, isNew } = await search.ask(owner, request, (one) => ask(owner, one, context));
 			if (isOwner && address === undefined) return undefined;
 			const node = address && nodes.nameOf(address.host);
 			if (node !== undefined) {

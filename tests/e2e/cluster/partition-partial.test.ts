@@ -1,0 +1,120 @@
+// Tests keyed actors while two nodes cannot reach each other and both reach a third one, as docs/CLUSTER.md describes it.
+import { actor, actorOf, actorState, currentTask, distributed, stopActor } from "skein";
+import { createTestCluster, type TestCluster } from "skein/testing";
+import { describe, expect, it } from "vitest";
+
+const [A, B, C] = ["node-1", "node-2", "node-3"] as const;
+/** The nodes on which actors live, by key. All nodes are in this process. */
+const living = new Map<string, Set<string>>();
+let mostAtOnce = 0;
+
+@actor({ idleTimeout: "1h" })
+class Counter {
+	readonly #count = actorState(0);
+	readonly #key: string;
+	readonly #node = currentTask().node;
+	constructor(key: string) {
+		this.#key = key;
+		const nodes = living.get(key) ?? new Set();
+		living.set(key, nodes.add(this.#node));
+		mostAtOnce = Math.max(mostAtOnce, nodes.size);
+	}
+	async add(amount: number): Promise<number> {
+		if (amount > 0) await this.#count.update((count) => count + amount);
+		return this.#count.value;
+	}
+	async [Symbol.asyncDispose](): Promise<void> {
+		living.get(this.#key)!.delete(this.#node);
+	}
+}
+
+/** Returns the new count of each actor, or its error. Each call uses a new reference, which has to look the actor up. */
+const addAll = distributed(
+	(keys: readonly string[], amount: number): Promise<(number | string)[]> =>
+		Promise.all(
+			keys.map((key) =>
+				actorOf(Counter, key)
+					.add(amount)
+					.then(undefined, ({ code, message }) => `${code} ${message}`),
+			),
+		),
+);
+const stopAll = distributed(async (keys: readonly string[]): Promise<void> => {
+	await Promise.all(keys.map((key) => stopActor(actorOf(Counter, key))));
+});
+
+/** With so many keys, each pair of nodes has an actor that one of them runs and the other one records. */
+const KEYS = Array.from({ length: 60 }, (_, at) => `counter ${at}`);
+const keysOn = (...nodes: string[]): string[] => KEYS.filter((key) => nodes.some((one) => living.get(key)?.has(one)));
+const addFrom = async (cluster: TestCluster, node: string, keys: readonly string[], amount = 1) =>
+	cluster.program.place().onNode(node).spawnFn(addAll, keys, amount);
+
+/** Activates the actors with a count of 1, and then separates A from C. */
+async function startPartitioned(seed: number): Promise<TestCluster> {
+	living.clear();
+	mostAtOnce = 0;
+	const cluster = createTestCluster({ nodes: 3, seed });
+	await cluster.advance("5s");
+	await addFrom(cluster, B, KEYS);
+	cluster.cut(A, C);
+	cluster.cut(C, A);
+	await cluster.advance("40s");
+	return cluster;
+}
+
+describe.each([1, 2, 3])("in a partial partition (seed %i)", (seed) => {
+	it("an active actor responds to each caller that reaches its node, and keeps every write", async () => {
+		await using cluster = await startPartitioned(seed);
+		const counts = new Map(KEYS.map((key) => [key, 1]));
+		for (const [caller, keys] of [
+			[A, keysOn(A, B)],
+			[B, KEYS],
+			[C, keysOn(B, C)],
+		] as const) {
+			for (const key of keys) counts.set(key, counts.get(key)! + 1);
+			expect(await addFrom(cluster, caller, keys)).toEqual(keys.map((key) => counts.get(key)));
+		}
+		cluster.heal();
+		await cluster.advance("30s");
+		expect(await addFrom(cluster, A, KEYS, 0)).toEqual([...counts.values()]);
+		expect(mostAtOnce).toBe(1);
+	});
+
+	it("only the first lookups wait for the dial to fail", async () => {
+		await using cluster = await startPartitioned(seed);
+		await addFrom(cluster, A, keysOn(B));
+		for (let round = 0; round < 20; round += 1) {
+			const before = cluster.program.clock.now();
+			expect(await addFrom(cluster, A, keysOn(B), 0)).toEqual(keysOn(B).map(() => 2));
+			expect(cluster.program.clock.now() - before).toBeLessThan(1_000);
+			await cluster.advance("3s");
+		}
+	});
+
+	it("a call to an actor on the unreachable node fails, names that node, and activates no second one", async () => {
+		await using cluster = await startPartitioned(seed);
+		const keys = keysOn(C);
+		const unreached = expect.stringMatching(
+			/^SKEIN_UNSCHEDULABLE .*(node-3 cannot be reached|cannot reach node node-3)/,
+		);
+		expect(await addFrom(cluster, A, keys)).toEqual(keys.map(() => unreached));
+		expect(await addFrom(cluster, B, keys, 0)).toEqual(keys.map(() => 1));
+		expect(mostAtOnce).toBe(1);
+	});
+
+	it("an actor that A or C records is not activated until the network is repaired, and the error says why", async () => {
+		await using cluster = await startPartitioned(seed);
+		await cluster.program.place().onNode(B).spawnFn(stopAll, KEYS);
+		expect(keysOn(A, B, C)).toEqual([]);
+		const results = await addFrom(cluster, B, KEYS, 0);
+		const causes = results.map((one) => /^SKEIN_UNSCHEDULABLE .*"counter \d+": (.*?),/.exec(`${one}`)?.[1] ?? one);
+		expect(new Set(causes)).toEqual(
+			new Set([1, `node ${A} cannot reach node ${C}`, `node ${C} cannot reach node ${A}`]),
+		);
+		expect(keysOn(A, B, C)).toEqual(KEYS.filter((_, at) => results[at] === 1));
+		cluster.heal();
+		await cluster.advance("30s");
+		expect(await addFrom(cluster, B, KEYS, 0)).toEqual(KEYS.map(() => 1));
+		expect(mostAtOnce).toBe(1);
+	});
+});
