@@ -49,8 +49,11 @@ const keysOn = (...nodes: string[]): string[] => KEYS.filter((key) => nodes.some
 const addFrom = async (cluster: TestCluster, node: string, keys: readonly string[], amount = 1) =>
 	cluster.program.place().onNode(node).spawnFn(addAll, keys, amount);
 
-/** Activates the actors with a count of 1, and then separates A from C. */
-async function startPartitioned(seed: number): Promise<TestCluster> {
+/**
+ * Activates the actors with a count of 1, and then separates A from C.
+ * @param hasTraffic whether lookups arrive while A and C suspect each other. Each then has to synchronize with the other one again
+ */
+async function startPartitioned(seed: number, hasTraffic = true): Promise<TestCluster> {
 	living.clear();
 	mostAtOnce = 0;
 	const cluster = createTestCluster({ nodes: 3, seed });
@@ -58,6 +61,12 @@ async function startPartitioned(seed: number): Promise<TestCluster> {
 	await addFrom(cluster, B, KEYS);
 	cluster.cut(A, C);
 	cluster.cut(C, A);
+	const calls: Promise<unknown>[] = [];
+	for (let step = 0; step < 60; step += 1) {
+		if (hasTraffic && step >= 40) calls.push(addFrom(cluster, B, KEYS, 0));
+		await cluster.advance("200ms");
+	}
+	await Promise.all(calls);
 	await cluster.advance("40s");
 	return cluster;
 }
@@ -99,6 +108,14 @@ describe.each([1, 2, 3])("in a partial partition (seed %i)", (seed) => {
 		);
 		expect(await addFrom(cluster, A, keys)).toEqual(keys.map(() => unreached));
 		expect(await addFrom(cluster, B, keys, 0)).toEqual(keys.map(() => 1));
+		expect(mostAtOnce).toBe(1);
+	});
+
+	it("a suspicion that is refuted before a lookup arrives does not keep A or C from activating actors", async () => {
+		await using cluster = await startPartitioned(seed, false);
+		const keys = KEYS.map((key) => `new ${key}`);
+		expect(await addFrom(cluster, B, keys)).toEqual(keys.map(() => 1));
+		expect(await addFrom(cluster, B, KEYS)).toEqual(KEYS.map(() => 2));
 		expect(mostAtOnce).toBe(1);
 	});
 

@@ -65,8 +65,10 @@ export class MemberWatch {
 			if (this.#renewal === undefined || changes !== this.changes) this.#renewRevalidation();
 			if (partition.isCutOff) this.#endAll();
 			if (kind === "suspected" || kind === "replaced" || kind === "moved") continue;
+			// A suspicion also changes the standing of this node. If it is refuted, the directory need not have been rebuilt.
+			const isSuspicion = partition.isUnsure && !this.#hasGrown;
 			// A node that was cut off becomes a member again by a change of its labels.
-			if (kind !== "changed" || changes !== this.changes) onChange();
+			if (kind !== "changed" || (changes !== this.changes && !isSuspicion)) onChange();
 			else onNodeChange();
 		}
 		this.#renewal?.cancel();
