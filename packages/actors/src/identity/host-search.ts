@@ -96,7 +96,7 @@ function notFound(id: string, { from, to }: Outage, cause: unknown): SkeinError 
 	const { entry, key } = identityOf(id)!;
 	return new SkeinError(
 		"SKEIN_UNSCHEDULABLE",
-		`cannot locate the actor ${entry} "${key}": node ${from} cannot reach node ${to}, although other nodes report that it is alive. No other node reports the actor, and activating it could create a duplicate. Repair the network between the two nodes, or stop one of them`,
+		`cannot locate the actor ${entry} "${key}": node ${from} cannot reach node ${to}, although other nodes report that it is alive. No other node reports the actor, and activating it could create a duplicate. Repair the network between the two nodes, and retry the call`,
 		{ cause, details: { node: to } },
 	);
 }
