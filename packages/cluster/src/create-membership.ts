@@ -167,7 +167,12 @@ class GossipMembership implements Membership {
 		return this.#addresses.missing(this.#peers.size === 0);
 	}
 
-	readonly unreached: Membership["unreached"] = () => (this.#left ? [] : this.#addresses.unreached());
+	unreached(): ReturnType<Membership["unreached"]> {
+		if (this.#left) return [];
+		// In a large cluster, each node that others report is a member.
+		const omitted = this.#links.areMany ? [] : this.#gossiped.omitted();
+		return [...this.#addresses.unreached(), ...omitted.map(({ address }) => ({ uri: address, error: undefined }))];
+	}
 
 	get isMeeting(): boolean {
 		return this.#contacts.isMeeting;

@@ -127,10 +127,13 @@ export class GossipedMembers {
 
 	addAll(): void {
 		this.#areAll = true;
-		for (const update of this.#options.roster.living()) {
-			const isOwn = update.instance === this.#options.instance;
-			if (!isOwn && this.#options.table.findInstance(update.instance) === undefined) this.receive(update);
-		}
+		for (const update of this.omitted()) this.receive(update);
+	}
+
+	/** The nodes that others report as living, and that are not members. */
+	omitted(): MemberUpdate[] {
+		const { roster, instance: own, table } = this.#options;
+		return roster.living().filter(({ instance }) => instance !== own && table.findInstance(instance) === undefined);
 	}
 }
 

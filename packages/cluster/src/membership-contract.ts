@@ -66,7 +66,7 @@ export interface Membership {
 	connect(member: Member): Promise<void>;
 	/** The seeds that have no link now, and the networks if there is no link at all, each with the reason. */
 	missing(): readonly { readonly uri: string; readonly error: unknown }[];
-	/** @internal The configured and discovered addresses that have never responded and belong to no member, each with its last error. */
+	/** @internal The addresses of no member: configured and discovered ones that have never responded, each with its last error, and those of nodes that others report as living. */
 	unreached(): readonly { readonly uri: string; readonly error: unknown }[];
 	/**
 	 * Whether there is a node that a dialled peer has reported, or will report, and which was not tried yet. `onChange` is called

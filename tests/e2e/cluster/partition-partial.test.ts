@@ -135,3 +135,28 @@ describe.each([1, 2, 3])("in a partial partition (seed %i)", (seed) => {
 		expect(mostAtOnce).toBe(1);
 	});
 });
+
+it.each([1, 2, 3])(
+	"after C has restarted in a partial partition, duplicates on A and C see each other's saves within 5 s (seed %i)",
+	async (seed) => {
+		await using cluster = await startPartitioned(seed, false);
+		cluster.kill(C);
+		await cluster.advance("40s");
+		await addFrom(cluster, A, KEYS, 0);
+		cluster.restart(C);
+		await cluster.advance("30s");
+		const results = [await addFrom(cluster, C, KEYS, 0), await addFrom(cluster, A, KEYS, 0)];
+		const isCalled = (at: number): boolean => results.every((counts) => typeof counts[at] === "number");
+		const duplicates = KEYS.filter((key, at) => isCalled(at) && living.get(key)!.isSupersetOf(new Set([A, C])));
+		expect(duplicates).not.toEqual([]);
+		for (const [writer, reader] of [
+			[C, A],
+			[A, C],
+		] as const) {
+			const saved = await addFrom(cluster, writer, duplicates);
+			expect(saved).toEqual(duplicates.map(() => expect.any(Number)));
+			await cluster.advance("5100ms");
+			expect(await addFrom(cluster, reader, duplicates, 0)).toEqual(saved);
+		}
+	},
+);

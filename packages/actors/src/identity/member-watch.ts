@@ -35,6 +35,8 @@ export class MemberWatch {
 	/** True if the last change of the members included a join. */
 	#hasGrown = false;
 	#renewal: Timer | undefined;
+	/** No event reports a node that others reach, and that this one has never reached. */
+	#poll: Timer | undefined;
 	#firstActivationAt: number | undefined;
 
 	constructor(runtime: Runtime, options: MemberWatchOptions) {
@@ -72,6 +74,7 @@ export class MemberWatch {
 			else onNodeChange();
 		}
 		this.#renewal?.cancel();
+		this.#poll?.cancel();
 	}
 
 	/**
@@ -79,11 +82,16 @@ export class MemberWatch {
 	 * machine looks the same and never returns. So once another node has joined, there is only one check in each interval.
 	 */
 	#renewRevalidation(): void {
-		const { home, partition, revalidate } = this.#options;
+		const { home, nodes, partition, revalidate } = this.#options;
+		const again = (): Timer => home.clock.schedule(RENEW_INTERVAL_MS, () => this.#renewRevalidation());
 		this.#renewal?.cancel();
+		this.#poll?.cancel();
 		this.#renewal = undefined;
-		if (!partition.mayBeSplit && !this.#hasUnreachedSeed) return;
-		this.#renewal = home.clock.schedule(RENEW_INTERVAL_MS, () => this.#renewRevalidation());
+		if (!partition.mayBeSplit && !this.#hasUnreachedSeed) {
+			if (this.#firstActivationAt !== undefined && nodes.members().length > 1) this.#poll = again();
+			return;
+		}
+		this.#renewal = again();
 		revalidate((partition.mayBeSplit && !this.#hasGrown) || this.#hasStartedAlone ? 2 * RENEW_INTERVAL_MS : 0);
 	}
 

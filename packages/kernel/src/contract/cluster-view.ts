@@ -97,7 +97,7 @@ export interface NodeView extends NodeDescription, NodeState {
 	readonly standing?: Standing | undefined;
 	/** @internal How many lost nodes may continue on the other side of a partition. Known only for the local node. */
 	readonly detached?: number;
-	/** @internal Whether a node may be running at a configured or discovered address that has never responded. Known only for the local node. */
+	/** @internal Whether a node may be running at a configured, discovered or reported address that belongs to no member. Known only for the local node. */
 	readonly hasUnreachedSeeds?: boolean;
 }
 
