@@ -1,6 +1,5 @@
 // Tests how a program finds the nodes of four other machines on a NATS server and on the local network. The machines are network namespaces of this one,
 // without a way out. The tests next to this one join by an address and by a name in DNS.
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,28 +7,14 @@ import { join } from "node:path";
 import { findNatsServer } from "@skein/testkit";
 import { afterAll, expect, it, onTestFinished } from "vitest";
 import { makeAuthority } from "../support/make-authority.js";
-import { canMakeHosts, type Host, makeHosts } from "./make-hosts.mjs";
-import { startNode, startProgram, stopAll } from "./processes.mjs";
+import { canMakeHosts, makeHosts } from "./make-hosts.mjs";
+import { startNats, startNode, startProgram, stopAll } from "./processes.mjs";
 
 const folder = mkdtempSync(join(tmpdir(), "skein-joining-"));
 const secret = { SKEIN_SECRET: "a secret of five machines" };
 const { ca, cert, key } = await (await makeAuthority(folder)).issue("spiffe://skein/node");
 const certificate = { SKEIN_TLS_CA: ca, SKEIN_TLS_CERT: cert, SKEIN_TLS_KEY: key };
 afterAll(() => rmSync(folder, { recursive: true }));
-
-async function startNats(host: Host): Promise<void> {
-	const server = spawn(...host.command(findNatsServer()!, "-a", host.address, "-p", "4222"), { stdio: "pipe" });
-	onTestFinished(async () => {
-		server.kill("SIGKILL");
-		await once(server, "exit");
-	});
-	let log = "";
-	for await (const piece of server.stderr) {
-		log += piece;
-		if (log.includes("Server is ready")) return;
-	}
-	throw new Error(log);
-}
 
 const WAYS: readonly (readonly [way: string, trust: string, settings: Record<string, string>])[] = [
 	["a NATS server", "a secret", { ...secret, SKEIN_TRANSPORT: "nats://10.77.0.1:4222" }],
@@ -48,7 +33,7 @@ it.for(WAYS)(
 		const { hosts, remove } = makeHosts(5);
 		onTestFinished(remove);
 		onTestFinished(stopAll);
-		if (way === "a NATS server") await startNats(hosts[0]!);
+		if (way === "a NATS server") await startNats(hosts[0]!, "-a", hosts[0]!.address, "-p", "4222");
 		if (way === "the local network") {
 			const stranger = { ...settings, SKEIN_CLUSTER_NAME: "another", SKEIN_TRANSPORT: "tcp://0.0.0.0:7421" };
 			await startNode("stranger", stranger, hosts[0]);

@@ -3,6 +3,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
+import { findNatsServer } from "@skein/testkit";
 
 /** @typedef {import("./make-hosts.mjs").Host} Host */
 /** @typedef {import("node:child_process").ChildProcess} ChildProcess */
@@ -40,6 +41,21 @@ export async function startNode(name, env, host) {
 	return { child, address: /** @type {{ ready: string }} */ (message).ready };
 }
 
+/**
+ * Resolves when a NATS server runs.
+ * @param {Host} host
+ * @param {string[]} args
+ */
+export async function startNats(host, ...args) {
+	const server = track(spawn(...host.command(findNatsServer() ?? "nats-server", ...args), { stdio: "pipe" }));
+	let log = "";
+	for await (const piece of server.stderr.iterator({ destroyOnReturn: false })) {
+		log += piece;
+		if (log.includes("Server is ready")) return;
+	}
+	throw new Error(`nats-server has ended: ${log}`);
+}
+
 export async function stopAll() {
 	await Promise.all([...children].map((child) => stop(child, "SIGKILL")));
 }
@@ -61,6 +77,11 @@ function start(args, env, host) {
 		stdio: ["ignore", "inherit", "inherit", "ipc"],
 		cwd: path("."),
 	});
+	return track(child);
+}
+
+/** @template {ChildProcess} T @param {T} child */
+function track(child) {
 	children.add(child);
 	child.on("exit", () => children.delete(child));
 	return child;

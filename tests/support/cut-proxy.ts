@@ -3,7 +3,7 @@
  * network.
  */
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { type AddressInfo, connect, createServer, type Socket, type TcpNetConnectOpts } from "node:net";
 
 export interface CutProxy {
 	readonly port: number;
@@ -17,8 +17,11 @@ export interface CutProxy {
 	close(): void;
 }
 
-/** @param bytesPerSecond limits what the server sends on each connection. Default: no limit */
-export async function startCutProxy(target: number, bytesPerSecond?: number): Promise<CutProxy> {
+/**
+ * @param target a port of 127.0.0.1, or the address of a server elsewhere
+ * @param bytesPerSecond limits what the server sends on each connection. Default: no limit
+ */
+export async function startCutProxy(target: number | TcpNetConnectOpts, bytesPerSecond?: number): Promise<CutProxy> {
 	let state: "whole" | "ended" | "silent" = "whole";
 	const sockets = new Set<Socket>();
 	/** The connections that were accepted during the cut. */
@@ -42,7 +45,7 @@ export async function startCutProxy(target: number, bytesPerSecond?: number): Pr
 	}
 
 	function pair(near: Socket): void {
-		const far = connect({ port: target, host: "127.0.0.1" });
+		const far = connect(typeof target === "number" ? { port: target, host: "127.0.0.1" } : target);
 		track(far);
 		for (const [from, to] of [
 			[near, far],

@@ -27,9 +27,9 @@ export interface EndpointOptions extends NatsOptions {
 	readonly shown: string;
 	readonly clock: Clock;
 	readonly random: Random;
-	/** Called when there is no stream, listener or search any more. */
-	/** Whether other nodes can only ask over the server if this one is busy. */
+	/** Whether the server is on another machine. Then the heartbeat thread starts with the first stream. */
 	readonly isElsewhere: boolean;
+	/** Called when there is no stream, listener or search any more. */
 	onIdle(): void;
 	onHold(on: boolean): void;
 }
@@ -179,9 +179,14 @@ export class Endpoint {
 		});
 	}
 
+	/** Starts the thread that responds through the server while this node is busy. Idempotent. */
+	startHeartbeat(): void {
+		this.#heartbeat ??= startHeartbeat({ ...this.#options, subject: this.#subject("beat", this.#id) });
+	}
+
 	#createStream(token: string, release: () => void): NatsStream {
 		const { clock, onHold, isElsewhere } = this.#options;
-		if (isElsewhere) this.#heartbeat ??= startHeartbeat({ ...this.#options, subject: this.#subject("beat", this.#id) });
+		if (isElsewhere) this.startHeartbeat();
 		const here = this.#subject("link", this.#id, token);
 		const onGone = () => {
 			this.#streams.delete(token);
@@ -250,16 +255,14 @@ export class Endpoint {
 
 	/** Handles a message for a stream. The last part of the subject names the stream. */
 	#onMessage(arrived: Msg): void {
-		const { data, subject } = arrived;
-		const token = subject.slice(subject.lastIndexOf(".") + 1);
+		const token = arrived.subject.slice(arrived.subject.lastIndexOf(".") + 1);
 		if (isNoResponders(arrived)) this.#onNoResponders(token);
-		const message = readMessage(data);
+		const message = readMessage(arrived.data);
 		if (message !== undefined) this.#sort(token, message, arrived.reply ?? "");
 	}
 
 	#sort(token: string, message: NatsMessage, reply: string): void {
-		const opening = this.#openings.get(token);
-		const stream = this.#streams.get(token);
+		const [opening, stream] = [this.#openings.get(token), this.#streams.get(token)];
 		if (message.type === MessageType.held) this.#claims.get(token)?.resolve(true);
 		else if (opening !== undefined) this.#onResponse(token, opening, { message, reply });
 		else if (stream !== undefined) stream.receive(message);
@@ -296,9 +299,8 @@ export class Endpoint {
 	}
 
 	#onDown(): void {
-		const { shown } = this.#options;
 		const waiting = [...this.#openings.values(), ...this.#claims.values()];
-		for (const { reject } of waiting) reject(createAwayError(shown, undefined));
+		for (const { reject } of waiting) reject(createAwayError(this.#options.shown, undefined));
 		for (const stream of this.#streams.values()) stream.disconnected();
 	}
 

@@ -72,6 +72,7 @@ export function createNatsTransport(options: NatsTransportOptions = {}): Transpo
 	});
 	return {
 		...stream,
+		startHeartbeat: (uri) => endpoints.find(parseAddress(uri, "nats"))?.startHeartbeat(),
 		async discover(uri, { own, onFound }) {
 			const address = parseAddress(uri, "nats");
 			const server = formatServer(address);
@@ -84,6 +85,8 @@ export function createNatsTransport(options: NatsTransportOptions = {}): Transpo
 
 interface Endpoints {
 	get(address: NatsAddress): Promise<Endpoint>;
+	/** Undefined if nothing uses these servers. */
+	find(address: NatsAddress): Endpoint | undefined;
 }
 
 /**
@@ -101,6 +104,7 @@ function createEndpoints(options: NatsOptions, clock: Clock): Endpoints {
 		else alive.release();
 	};
 	return {
+		find: (address) => endpoints.get(formatServer(address)),
 		async get(address) {
 			// This loads the client for NATS, which most programs never need.
 			const { Endpoint } = await import("./endpoint.js");

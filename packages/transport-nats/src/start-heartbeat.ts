@@ -1,4 +1,4 @@
-/** Starts the thread that responds for a busy node on a NATS server of another machine. */
+/** Starts the thread that responds for a busy node through its NATS server, to peers on other machines. */
 
 import { startHeartbeatThread } from "@skein/kernel";
 import type { NatsAddress } from "@skein/transport";

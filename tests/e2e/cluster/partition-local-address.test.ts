@@ -1,4 +1,4 @@
-// Tests a partition from a node that listens only on its own machine, and has dialled a node on another one.
+// Tests a partition from a node whose Unix socket its peer cannot see, as between two containers of a pod.
 import { mkdtempDisposableSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -29,7 +29,7 @@ it("a silent node does not count as crashed because its socket is missing on thi
 	const discovery = { static: [`tcp://127.0.0.1:${proxy.port}`] };
 	await using _a = await startNode("a", { transport: `unix://${socket}`, discovery });
 	await expect.poll(() => b.nodes().length, POLL).toBe(2);
-	// Another machine does not have this file.
+	// Another container does not have this file.
 	rmSync(socket);
 
 	proxy.cut("silent");

@@ -82,6 +82,11 @@ export interface Transport {
 	 * address.
 	 */
 	discover?(uri: string, discovery: Discovery): Promise<() => void>;
+	/**
+	 * Lets peers ask through the server at `uri` whether this node is busy, for as long as it uses that server. Idempotent.
+	 * @internal
+	 */
+	startHeartbeat?(uri: string): void;
 }
 
 export interface Discovery {

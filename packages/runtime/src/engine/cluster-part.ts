@@ -89,7 +89,8 @@ export function createClusterPart(
 		instance,
 		clock,
 		announce: (port) => broadcast({ kind: "beat", port }),
-		portOf: (peer) => membership.peers().find((one) => one.instance === peer.instance)?.beatPort,
+		findPeer: (hello) => membership.peers().find((one) => one.instance === hello.instance),
+		respondOnServer: (uri) => transports.get(uri).startHeartbeat?.(uri),
 	});
 	const setup: LinkSetup = {
 		hello: () => introduction.hello(),
@@ -103,7 +104,10 @@ export function createClusterPart(
 		caller,
 		functions,
 		membership: () => membership,
-		onControl,
+		onControl(peer, message) {
+			onControl(peer, message);
+			if (message.kind === "beat") heartbeats.onPort(peer, lastLinks.get(peer)?.at ?? "");
+		},
 		clock,
 		afterFrames: environment.afterFrames,
 	});
@@ -126,7 +130,10 @@ export function createClusterPart(
 		const { error } = (await last?.closed) ?? {};
 		const wasBrokenOff = error !== undefined && !isSilence(error);
 		// Nobody listens here at the socket or loopback address of a node on another machine, even if that node is alive.
-		if (last !== undefined && !wasBrokenOff && !mayDial(lost.address, last.at, config)) return;
+		const isHere = await heartbeats.isHere(lost);
+		// A node that crashes as it starts has announced no port, so its link must decide.
+		if (!(isHere ?? (last === undefined || wasBrokenOff || mayDial(lost.address, last.at, config)))) return;
+		if (isHere && (await heartbeats.responds(lost))) return;
 		if (await hasEnded(lost.address, clock, wasBrokenOff)) noteMember("left", lost);
 	};
 	const membership = createMembership({
@@ -155,7 +162,7 @@ export function createClusterPart(
 		onLink(link, peer) {
 			lastLinks.set(peer, { closed: link.closed, at: links.addressOf(link) });
 			links.open(link, peer);
-			heartbeats.onLink(link);
+			heartbeats.onLink(link, peer, links.addressOf(link));
 			const missed = broken.delete(peer.instance) ? introduction.everything() : introduction.sinceHello();
 			for (const message of missed) link.control(message);
 		},
