@@ -28,7 +28,7 @@ it("a silent node does not count as crashed because its socket is missing on thi
 	const socket = join(directory.path, "a.sock");
 	const discovery = { static: [`tcp://127.0.0.1:${proxy.port}`] };
 	await using _a = await startNode("a", { transport: `unix://${socket}`, discovery });
-	await expect.poll(() => b.nodes().length, POLL).toBe(2);
+	await expect.poll(() => b.nodes()[1], POLL).toMatchObject({ beatPort: expect.any(Number) });
 	// Another container does not have this file.
 	rmSync(socket);
 
