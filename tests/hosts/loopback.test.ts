@@ -59,7 +59,7 @@ it("a busy node keeps its tasks if it runs on the machine of the NATS server, an
 	expect(await blockPeer([one, `nats://${two.address}:4222`], two)).toEqual({ status: "cancelled" });
 });
 
-// Below, node a dials node b, which listens on all interfaces. In a partition, only the side of a continues.
+// Below, node a dials node b, which listens on all interfaces. In a partition, neither side continues.
 it.for([
 	{ name: "a", scheme: "unix", how: "ended" },
 	{ name: "a-starting", scheme: "tcp", how: "silent" },

@@ -19,7 +19,7 @@ const runtime = await createRuntime({
 	secret: "the secret of this test",
 	pool: { threads: 1 },
 	limits: { pingInterval: "200ms", idleTimeout: "2s" },
-	cluster: { split: { strategy: "keep-majority" } },
+	cluster: { split: { strategy: "down-all" } },
 });
 
 async function until(isTrue) {
