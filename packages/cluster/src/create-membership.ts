@@ -64,7 +64,6 @@ class GossipMembership implements Membership {
 				return node === undefined ? {} : { node, functions: this.#lists.add(functions) };
 			},
 			mayDial: (update, peer) => this.#contacts.mayDial(update, peer),
-			isFullMesh: () => !this.#links.areMany,
 			onUpdate: (update) => {
 				this.#links.forgetNeighbours();
 				if (update.status === "left") this.#contacts.drop(update);
@@ -167,12 +166,8 @@ class GossipMembership implements Membership {
 		return this.#addresses.missing(this.#peers.size === 0);
 	}
 
-	unreached(): ReturnType<Membership["unreached"]> {
-		if (this.#left) return [];
-		// In a large cluster, each node that others report is a member.
-		const omitted = this.#links.areMany ? [] : this.#gossiped.omitted();
-		return [...this.#addresses.unreached(), ...omitted.map(({ address }) => ({ uri: address, error: undefined }))];
-	}
+	readonly unreached: Membership["unreached"] = () =>
+		this.#left ? [] : [...this.#addresses.unreached(), ...this.#gossiped.unreached()];
 
 	get isMeeting(): boolean {
 		return this.#contacts.isMeeting;

@@ -15,6 +15,7 @@
  */
 import { type Clock, type Link, MAX_MEMBERS, type MemberUpdate, type Random, type Timer } from "@skein/kernel";
 import { Exchange } from "./exchange.js";
+import { isFullMesh } from "./links-wanted.js";
 import { isSilence, LostLinks } from "./lost-links.js";
 import type { Member } from "./member.js";
 import { Roster } from "./roster.js";
@@ -44,8 +45,6 @@ export interface GossipOptions {
 	readonly onDiscovered: (update: MemberUpdate, isAtOnce: boolean) => void;
 	/** Whether the address, which the peer has sent, can lead to the same node from here. */
 	readonly mayDial: (update: MemberUpdate, peer: Member) => boolean;
-	/** Whether this node wants a link to each other one. */
-	readonly isFullMesh: () => boolean;
 	/** This is called after each round of gossip. */
 	readonly onRound: () => void;
 	readonly clock: Clock;
@@ -108,7 +107,7 @@ export class Gossip {
 			this.#learn({ instance, name, address, incarnation, status: "left" });
 		}
 		const mayHaveRelayed = peer.address !== "" && !this.isProgram && !this.#isClosed;
-		if (mayHaveRelayed && this.#options.isFullMesh()) this.#suspectUnlinked(peer);
+		if (mayHaveRelayed && isFullMesh(this.roster)) this.#suspectUnlinked(peer);
 		this.#watch();
 	}
 

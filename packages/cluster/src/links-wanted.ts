@@ -16,6 +16,8 @@ const MAX_FULL_MESH_PEERS = 32;
 /** The milliseconds between two checks. A link that was not used since the last check is closed. */
 const IDLE_CHECK_INTERVAL_MS = 30_000;
 
+export const isFullMesh = (roster: Roster): boolean => roster.size <= MAX_FULL_MESH_PEERS;
+
 export interface LinksWantedOptions {
 	readonly instance: string;
 	readonly roster: Roster;
@@ -42,7 +44,7 @@ export class LinksWanted {
 
 	/** Whether there are so many nodes that this node does not keep links to all of them. */
 	get areMany(): boolean {
-		return this.#options.roster.size > MAX_FULL_MESH_PEERS;
+		return !isFullMesh(this.#options.roster);
 	}
 
 	wants({ instance, node }: MemberUpdate): boolean {

@@ -127,11 +127,17 @@ export class GossipedMembers {
 
 	addAll(): void {
 		this.#areAll = true;
-		for (const update of this.omitted()) this.receive(update);
+		for (const update of this.#omitted()) this.receive(update);
 	}
 
-	/** The nodes that others report as living, and that are not members. */
-	omitted(): MemberUpdate[] {
+	/** The addresses of the nodes that others report as living, and that are not members. A large cluster has none. */
+	unreached(): { uri: string; error: undefined }[] {
+		return this.#options.links.areMany
+			? []
+			: this.#omitted().map(({ address }) => ({ uri: address, error: undefined }));
+	}
+
+	#omitted(): MemberUpdate[] {
 		const { roster, instance: own, table } = this.#options;
 		return roster.living().filter(({ instance }) => instance !== own && table.findInstance(instance) === undefined);
 	}
