@@ -73,15 +73,18 @@ console.log(await spawnFn(job));`,
 	expect(stdout, stderr).toBe("--require ./of-child.cjs\n");
 });
 
-it("a task's own worker has the program's NODE_OPTIONS, which may come from --env-file", async () => {
+it("a task's own worker writes files, and has the program's NODE_OPTIONS, which may come from --env-file", async () => {
 	using project = userProject({
 		".env": 'NODE_OPTIONS="--require ./first.cjs"',
-		"first.cjs": 'if (!require("node:worker_threads").isMainThread) require("node:fs").writeFileSync("out.txt", "");',
+		"first.cjs": 'if (require("node:worker_threads").workerData) require("node:fs").writeFileSync("out.txt", "");',
 		"job.mjs": `import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { distributed } from "skein";
-const code = 'require("node:worker_threads").parentPort.postMessage(process.env.NODE_OPTIONS)';
-export const job = distributed({ id: "job", module: import.meta.url }, () => once(new Worker(code, { eval: true }), "message"));`,
+export const job = distributed({ id: "job", module: import.meta.url }, () => once(new Worker("./inner.mjs"), "message"));`,
+		"inner.mjs": `import { readFileSync, writeFileSync } from "node:fs";
+import { parentPort } from "node:worker_threads";
+writeFileSync("out.txt", readFileSync("out.txt", "utf8").toUpperCase());
+parentPort.postMessage(process.env.NODE_OPTIONS);`,
 		"app.mjs": `import { readFileSync, writeFileSync } from "node:fs";
 import { spawnFn } from "skein";
 import { job } from "./job.mjs";
@@ -90,7 +93,7 @@ console.log(...(await spawnFn(job)), readFileSync("out.txt", "utf8"));`,
 	});
 	const options = { cwd: project.folder, env: { NODE_OPTIONS: undefined, SKEIN_POOL_THREADS: "1" } };
 	const { stdout, stderr } = await runCommand(process.execPath, ["--env-file=.env", "app.mjs"], options);
-	expect(stdout, stderr).toBe("--require ./first.cjs kept\n");
+	expect(stdout, stderr).toBe("--require ./first.cjs KEPT\n");
 });
 
 it.each(["cpSync", "await promises.cp"])("%s in a preloaded module keeps the program's files", async (copy) => {

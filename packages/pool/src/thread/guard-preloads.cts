@@ -15,7 +15,17 @@ const FRAME = /(?<=at |\(|async )(?:file:|\/|[A-Za-z]:[\\/]).*:\d+:\d+(?=\)?$)/g
 /** `protectWrittenFiles` prints the warnings, and ends this guard by deleting them. */
 const WARNINGS = Symbol.for("skein.preloadWarnings");
 const warnings: string[] = [];
-Reflect.set(globalThis, WARNINGS, warnings);
+
+/** A worker that a task starts loads this module, too. It has no such variable, and gets no guard, because nothing would end it. */
+const given = process.env.SKEIN_NODE_OPTIONS;
+if (given !== undefined) {
+	Reflect.set(globalThis, WARNINGS, warnings);
+	// Child processes get the program's value, and not this module.
+	const options = JSON.parse(given) as string | null;
+	delete process.env.SKEIN_NODE_OPTIONS;
+	if (options === null) delete process.env.NODE_OPTIONS;
+	else process.env.NODE_OPTIONS = options;
+}
 
 /** The files that this thread was the first to write. */
 const own = new Set<string>();
@@ -52,14 +62,6 @@ Reflect.set(globalThis, Symbol.for("skein.nested-workers"), workers);
 process.on("worker", (worker) => {
 	workers.add(worker.once("exit", () => workers.delete(worker)));
 });
-
-// Child processes get the program's value, and not this module. A task's own worker loads this module too, and has that value already.
-if (process.env.SKEIN_NODE_OPTIONS !== undefined) {
-	const given = JSON.parse(process.env.SKEIN_NODE_OPTIONS) as string | null;
-	delete process.env.SKEIN_NODE_OPTIONS;
-	if (given === null) delete process.env.NODE_OPTIONS;
-	else process.env.NODE_OPTIONS = given;
-}
 
 function wrap(owner: object, name: string, guard: Guard): void {
 	const methods = owner as Record<string, (...args: unknown[]) => unknown>;
