@@ -69,6 +69,23 @@ for (const text of ["created", "replaced"]) await writeFile("file:data/inner/new
 	expect([project.lines("data/inner/new"), mode & 0o777]).toEqual([["replaced"], 0o664]);
 });
 
+it.each([
+	["that others may not read", 0o775, 0o660],
+	["in a directory where its mode can be set later", 0o755, 0o664],
+])("the draft of a file %s is private until it has its group and ACL", async (_, directory, mode) => {
+	const app = `import fs from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
+import { writeFile } from "skein/files";
+const { open } = fs;
+fs.open = (path, flags, mode) => (flags === "wx" && console.log(mode.toString(8)), open(path, flags, mode));
+syncBuiltinESMExports();
+await writeFile("file:data/old", "replaced");`;
+	using project = userProject({ ...FILES, "app.js": app });
+	chmodSync(join(project.folder, "data/old"), mode);
+	chmodSync(join(project.folder, "data"), directory);
+	expect((await project.node(...restrict(project), "app.js")).stdout).toBe("600\n");
+});
+
 it("no mode is set by path where another user could swap the draft for a link, unless the directory is sticky", async () => {
 	using project = userProject({ ...FILES, "app.js": `process.umask(0o022);\n${FILES["app.js"]}` });
 	const data = join(project.folder, "data");

@@ -35,7 +35,7 @@ export async function createDraft(target: string, current: Stats | undefined, wa
 	const mode = wanted ?? (current && Number(current.mode));
 	const previous = current ?? previousOwnership(target);
 	const path = join(dirname(target), name);
-	const file = await fs.open(path, "wx", initialMode(mode, previous));
+	const file = await fs.open(path, "wx", await initialMode(path, mode, previous));
 	try {
 		if (previous !== undefined && mode !== undefined && (previous === current || inheritsOwner(mode, previous)))
 			await takeOwner(file, path, previous);
@@ -58,11 +58,15 @@ export async function createDraft(target: string, current: Stats | undefined, wa
 	}
 }
 
-/** A draft is private until it has its group. Under `--permission` it starts with its mode if it can, because `takeMode` may refuse. */
-function initialMode(mode: number | undefined, previous: Ownership | undefined): number {
+/**
+ * A draft is private until it has its group and ACL, because whoever opens it can read what is written later. Where `takeMode` would
+ * refuse, one that everybody may read starts with its mode instead.
+ */
+async function initialMode(path: string, mode: number | undefined, previous: Ownership | undefined): Promise<number> {
 	if (mode === undefined) return 0o666;
+	if (!platform.hasPermissionModel || (mode & 0o004) === 0) return 0o600;
 	const hasOwnGroup = previous === undefined || Number(previous.gid) === process.getegid?.();
-	return platform.hasPermissionModel && hasOwnGroup ? (mode & 0o777) | 0o200 : 0o600;
+	return hasOwnGroup && (await mayBeSwapped(path)) ? (mode & 0o777) | 0o200 : 0o600;
 }
 
 /** Inode numbers are reused, so this includes the birth time. */
@@ -137,20 +141,20 @@ export async function takeMode(file: fs.FileHandle, path: string, mode: number):
 	if (!platform.hasPermissionModel) return file.chmod(mode).catch(ignoring("EPERM", "ENOTSUP"));
 	const own = await file.stat();
 	if ((own.mode & 0o777) === mode) return;
-	if (await mayBeSwapped(own, path)) {
+	if (await mayBeSwapped(path, own.uid)) {
 		const why = "other users may replace files there, and under --permission a mode cannot be set safely then";
 		throw fileError("EACCES", `${dirname(path)}: ${why}; make the directory writable only for this user`);
 	}
 	await fs.chmod(path, mode).catch(ignoring("EPERM", "ENOTSUP"));
 }
 
-/** Whether another user could put a link in the file's place, whose target `chmod` would change. */
-async function mayBeSwapped(own: { readonly uid: number }, path: string): Promise<boolean> {
+/** Whether another user could put a link in the file's place, whose target `chmod` would change. @param owner default: a trusted one */
+async function mayBeSwapped(path: string, owner = 0): Promise<boolean> {
 	if (platform.isWindows) return false;
 	const directory = await fs.stat(dirname(path));
-	const isTrusted = ({ uid }: { uid: number }): boolean => uid === 0 || uid === process.geteuid!();
-	const isProtected = (directory.mode & 0o022) === 0 || ((directory.mode & 0o1000) !== 0 && isTrusted(own));
-	return !(isTrusted(directory) && isProtected);
+	const isTrusted = (uid: number): boolean => uid === 0 || uid === process.geteuid!();
+	const isProtected = (directory.mode & 0o022) === 0 || ((directory.mode & 0o1000) !== 0 && isTrusted(owner));
+	return !(isTrusted(directory.uid) && isProtected);
 }
 
 /** Sets the owner, if the operating system permits it. */
