@@ -21,9 +21,7 @@ export const platform = {
 	/** Whether Node runs with `--permission` or `--permission-audit`. Both disable `fsync`, `fdatasync`, `fchmod` and `fchown` for all files. */
 	hasPermissionModel: process.permission !== undefined,
 	/** The `NODE_OPTIONS` that Node has applied. A program may change the variable for its child processes. */
-	get nodeOptions(): string | undefined {
-		return findNodeOptions();
-	},
+	findNodeOptions,
 	/** Whether `performance.now()` counts from the same moment in all threads of a process. */
 	hasSharedClock: !("Bun" in globalThis || "Deno" in globalThis),
 };

@@ -28,7 +28,7 @@ describe("a thread", () => {
 	});
 
 	it("that dies in a preloaded module is retried, and at last the calls learn why (H2)", async () => {
-		const options = vi.spyOn(platform, "nodeOptions", "get").mockReturnValue("--require /nowhere/preload.cjs");
+		const options = vi.spyOn(platform, "findNodeOptions").mockReturnValue("--require /nowhere/preload.cjs");
 		onTestFinished(() => options.mockRestore());
 		await using pool = startPool(2);
 		const { value } = await pool.call("add", 1, 2).reply;

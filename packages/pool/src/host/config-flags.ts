@@ -15,7 +15,7 @@ let flags: readonly string[] | undefined;
 
 export function readConfigFlags(): readonly string[] {
 	// Node.js then ignores the options of the file, even if the variable is empty.
-	if (platform.nodeOptions !== undefined) return [];
+	if (platform.findNodeOptions() !== undefined) return [];
 	const file = process.execArgv.flatMap((flag) => CONFIG_FILE.exec(flag)?.[1] ?? []).at(-1);
 	try {
 		flags ??= file === undefined ? [] : flagsOf(JSON.parse(readFileSync(file, "utf8")));

@@ -40,7 +40,7 @@ export function withWorkerOptions<T>(
 	if (!preloadsOwnFile()) return startWithFlags(options, start);
 	// Node.js preloads the modules of this variable first.
 	const guard = `--require ${JSON.stringify(fileURLToPath(new URL("../thread/guard-preloads.cjs", import.meta.url)))}`;
-	const NODE_OPTIONS = [guard, platform.nodeOptions ?? []].flat().join(" ");
+	const NODE_OPTIONS = [guard, platform.findNodeOptions() ?? []].flat().join(" ");
 	const env = { ...process.env, NODE_OPTIONS, SKEIN_NODE_OPTIONS: JSON.stringify(process.env.NODE_OPTIONS ?? null) };
 	try {
 		return startWithFlags({ ...options, env }, start, joinValues(process.execArgv));
@@ -61,7 +61,9 @@ function joinValues(flags: readonly string[]): string[] {
 }
 
 function preloadsOwnFile(): boolean {
-	const flags = [...readConfigFlags(), platform.nodeOptions ?? "", ...process.execArgv].join(" ").split(/ +(?=-)/);
+	const flags = [...readConfigFlags(), platform.findNodeOptions() ?? "", ...process.execArgv]
+		.join(" ")
+		.split(/ +(?=-)/);
 	const skein = new URL("..", import.meta.url).href;
 	return flags.some((flag) => PRELOADED_PATH.test(flag) && !flag.includes("node_modules") && !flag.includes(skein));
 }
