@@ -3,7 +3,7 @@ import { actor, actorOf, actorState, currentTask, distributed, stopActor } from 
 import { createTestCluster, type TestCluster } from "skein/testing";
 import { describe, expect, it } from "vitest";
 
-const [A, B, C] = ["node-1", "node-2", "node-3"] as const;
+const [A, B, C, D] = ["node-1", "node-2", "node-3", "node-4"] as const;
 /** The nodes on which actors live, by key. All nodes are in this process. */
 const living = new Map<string, Set<string>>();
 let mostAtOnce = 0;
@@ -44,23 +44,34 @@ const stopAll = distributed(async (keys: readonly string[]): Promise<void> => {
 });
 
 /** With so many keys, each pair of nodes has an actor that one of them runs and the other one records. */
-const KEYS = Array.from({ length: 60 }, (_, at) => `counter ${at}`);
+const MANY_KEYS = Array.from({ length: 300 }, (_, at) => `counter ${at}`);
+const KEYS = MANY_KEYS.slice(0, 60);
 const keysOn = (...nodes: string[]): string[] => KEYS.filter((key) => nodes.some((one) => living.get(key)?.has(one)));
 const addFrom = async (cluster: TestCluster, node: string, keys: readonly string[], amount = 1) =>
 	cluster.program.place().onNode(node).spawnFn(addAll, keys, amount);
 
+/** Activates the actors with a count of 1. */
+async function startCluster(nodes: number, seed: number, keys = KEYS): Promise<TestCluster> {
+	living.clear();
+	mostAtOnce = 0;
+	const cluster = createTestCluster({ nodes, seed });
+	await cluster.advance("5s");
+	await addFrom(cluster, B, keys);
+	return cluster;
+}
+
+function separate(cluster: TestCluster): void {
+	cluster.cut(A, C);
+	cluster.cut(C, A);
+}
+
 /**
- * Activates the actors with a count of 1, and then separates A from C.
+ * Starts three nodes, and then separates A from C.
  * @param hasTraffic whether lookups arrive while A and C suspect each other. Each then has to synchronize with the other one again
  */
 async function startPartitioned(seed: number, hasTraffic = true): Promise<TestCluster> {
-	living.clear();
-	mostAtOnce = 0;
-	const cluster = createTestCluster({ nodes: 3, seed });
-	await cluster.advance("5s");
-	await addFrom(cluster, B, KEYS);
-	cluster.cut(A, C);
-	cluster.cut(C, A);
+	const cluster = await startCluster(3, seed);
+	separate(cluster);
 	const calls: Promise<unknown>[] = [];
 	for (let step = 0; step < 60; step += 1) {
 		if (hasTraffic && step >= 40) calls.push(addFrom(cluster, B, KEYS, 0));
@@ -160,3 +171,60 @@ it.each([1, 2, 3])(
 		}
 	},
 );
+
+it.each([1, 2])("a node that stands still while another one leaves keeps its actors (seed %i)", async (seed) => {
+	await using cluster = await startCluster(4, seed);
+	separate(cluster);
+	await cluster.advance("90s");
+	const keys = keysOn(C);
+	const left = cluster.runtimeOf(D)!.shutdown();
+	const isMember = (): boolean =>
+		cluster
+			.runtimeOf(A)!
+			.nodes()
+			.some(({ name }) => name === D);
+	while (isMember()) await cluster.advance("20ms");
+	cluster.pause(C);
+	await cluster.advance("3s");
+	cluster.resume(C);
+	await cluster.advance("60s");
+	await left;
+	await addFrom(cluster, A, keys);
+	expect(mostAtOnce).toBe(1);
+});
+
+it.each([1, 2])("a synchronization also asks a node that was suspected while it ran (seed %i)", async (seed) => {
+	await using cluster = await startCluster(5, seed, MANY_KEYS);
+	await cluster.advance("10s");
+	separate(cluster);
+	await cluster.advance("7s");
+	cluster.pause(B);
+	cluster.kill(D);
+	await cluster.advance("6s");
+	cluster.resume(B);
+	await cluster.advance("60s");
+	await addFrom(
+		cluster,
+		"node-5",
+		MANY_KEYS.filter((key) => living.get(key)!.has(C)),
+	);
+	expect(mostAtOnce).toBe(1);
+});
+
+it("a node that stands still does not hold up activations after the network is repaired", async () => {
+	await using cluster = await startCluster(4, 1);
+	separate(cluster);
+	await cluster.advance("50s");
+	await addFrom(cluster, A, KEYS, 0);
+	cluster.heal();
+	await cluster.advance("12s");
+	cluster.pause(D);
+	const keys = KEYS.map((key) => `new ${key}`);
+	const calls = keys.map((key) => addFrom(cluster, A, [key]));
+	await cluster.advance("2s");
+	const started = keys.filter((key) => living.has(key)).length;
+	cluster.resume(D);
+	await Promise.all(calls);
+	// D records a quarter of the keys, and is chosen for a quarter of the others.
+	expect(started).toBeGreaterThan(keys.length / 3);
+});

@@ -197,7 +197,10 @@ export class Directory {
 			}
 			const syncing = this.#syncing;
 			await syncing;
-			if (syncing === this.#syncing && members.join() === [...this.#options.members()].sort().join()) return;
+			if (syncing !== this.#syncing || members.join() !== [...this.#options.members()].sort().join()) continue;
+			if (members.every((member) => this.#synced.has(member))) return;
+			// A node was suspected when its request failed, and has refuted that since.
+			this.#syncing = this.#syncAll(members);
 		}
 	}
 

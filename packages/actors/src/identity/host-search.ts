@@ -7,7 +7,7 @@
  * H3  a request to an unreachable node fails only after a dial has timed out. So for a while after a failure, lookups for that owner
  *     begin with the search.
  */
-import { type Clock, isSkeinError, SkeinError } from "@skein/kernel";
+import { type Clock, isSkeinError, SkeinError, wait } from "@skein/kernel";
 import type { OwnerResponse } from "./directory.js";
 import { identityOf } from "./identity.js";
 import { type ActorLookup, findHosted } from "./identity-calls.js";
@@ -23,16 +23,18 @@ interface Outage {
 
 /** How long a failure counts. A success does not end it, because an owner responds in the moments in which it suspects the other node. */
 const OUTAGE_TTL_MS = 30_000;
+/** How long a search may delay the request to the owner, which may be reachable again. */
+const EARLY_SEARCH_MS = 1_000;
 
 export class HostSearch {
 	readonly #nodes: NodeNames;
-	readonly #clock: Pick<Clock, "now">;
+	readonly #clock: Clock;
 	/** The last failure of each owner, by its instance. */
 	readonly #outages = new Map<string, Outage & { readonly until: number }>();
 	/** The owners to which a probe is in flight. */
 	readonly #probed = new Set<string>();
 
-	constructor(nodes: NodeNames, clock: Pick<Clock, "now">) {
+	constructor(nodes: NodeNames, clock: Clock) {
 		this.#nodes = nodes;
 		this.#clock = clock;
 	}
@@ -43,7 +45,7 @@ export class HostSearch {
 		const known = this.#outages.get(owner);
 		if (known !== undefined) {
 			void this.#probe(owner, () => askOwner({ ...lookup, isMissed: false, isSought: true }));
-			const found = await this.#search(lookup, known);
+			const found = await Promise.race([this.#search(lookup, known), wait(this.#clock, EARLY_SEARCH_MS)]);
 			if (found !== undefined) return found;
 		}
 		try {
