@@ -10,10 +10,18 @@
  *     know.
  * G6  A node whose address may not be dialled from here becomes known only by a link. From then on, updates about it count,
  *     also after that link is lost: they carry the suspicions of other nodes, and its refutation.
- * G7  In a full mesh, a node without a link counts as alive only because a peer reaches it. So it is suspected again whenever a peer is
- *     gone. Otherwise nobody would notice its end.
+ * G7  In a full mesh, a node whose link was lost counts as alive only because a peer has passed on its refutation. So it is suspected
+ *     again when that peer is gone. Otherwise nobody would notice its end.
  */
-import { type Clock, type Link, MAX_MEMBERS, type MemberUpdate, type Random, type Timer } from "@skein/kernel";
+import {
+	BoundedMap,
+	type Clock,
+	type Link,
+	MAX_MEMBERS,
+	type MemberUpdate,
+	type Random,
+	type Timer,
+} from "@skein/kernel";
 import { Exchange } from "./exchange.js";
 import { isFullMesh } from "./links-wanted.js";
 import { isSilence, LostLinks } from "./lost-links.js";
@@ -23,6 +31,7 @@ import { sendMembers } from "./send-members.js";
 
 /** The milliseconds for which updates are collected before they are sent. */
 const GOSSIP_INTERVAL_MS = 200;
+const MAX_RELAYS = 1_000;
 
 export interface GossipOptions {
 	/** The instance of this node. */
@@ -60,6 +69,8 @@ export class Gossip {
 	readonly #expected = new Map<Member, { readonly come: Promise<void>; readonly resolve: () => void }>();
 	/** The updates for the next round, by instance. */
 	#fresh = new Map<string, { readonly update: MemberUpdate; readonly by: Member | undefined }>();
+	/** For each node that was suspected, the peer that has passed on the last update about it. Both are instances. */
+	readonly #relays = new BoundedMap<string, string>(MAX_RELAYS);
 	/** The member whose message is being read. */
 	#speaker: Member | undefined;
 	#hasOwnUpdate = true;
@@ -106,8 +117,8 @@ export class Gossip {
 			const { incarnation = 0 } = this.roster.find(instance) ?? {};
 			this.#learn({ instance, name, address, incarnation, status: "left" });
 		}
-		const mayHaveRelayed = peer.address !== "" && !this.isProgram && !this.#isClosed;
-		if (mayHaveRelayed && isFullMesh(this.roster)) this.#suspectUnlinked(peer);
+		if (!this.isProgram && !this.#isClosed && isFullMesh(this.roster))
+			this.#suspectUnlinked((instance) => instance !== peer.instance && this.#relays.get(instance) === peer.instance);
 		this.#watch();
 	}
 
@@ -123,7 +134,7 @@ export class Gossip {
 			if (reported.instance !== instance && reported.address === address()) continue;
 			const linked = findPeer(reported.instance);
 			const isReachable = reported.instance === instance || linked !== undefined || mayDial(reported, peer);
-			if (!isReachable && this.roster.find(reported.instance) === undefined) continue;
+			if (!isReachable && this.roster.last(reported.instance) === undefined) continue;
 			const response = this.#learn(reported, peer);
 			if (response !== undefined) responses.push(response);
 			if (linked !== undefined) this.#vouchFor(linked);
@@ -206,13 +217,13 @@ export class Gossip {
 		const { clock, peers } = this.#options;
 		const now = clock.now();
 		this.roster.suspect(peer.instance, now);
-		if (this.#lostLinks.isMajorityLost(now, peers().length)) this.#suspectUnlinked(peer);
+		if (this.#lostLinks.isMajorityLost(now, peers().length)) this.#suspectUnlinked(() => true);
 	}
 
-	#suspectUnlinked(except: Member): void {
+	#suspectUnlinked(isDoubtful: (instance: string) => boolean): void {
 		const { clock, findPeer } = this.#options;
 		for (const { instance } of this.roster.living()) {
-			if (instance !== except.instance && findPeer(instance) === undefined) this.roster.suspect(instance, clock.now());
+			if (isDoubtful(instance) && findPeer(instance) === undefined) this.roster.suspect(instance, clock.now());
 		}
 	}
 
@@ -239,6 +250,9 @@ export class Gossip {
 		const isOwn = update.instance === this.#options.instance;
 		// What this node says of itself is a response, also for the peer that has reported a suspicion.
 		this.#fresh.set(update.instance, { update, by: isOwn ? undefined : this.#speaker });
+		if (update.status === "suspect") this.#relays.set(update.instance, "");
+		else if (this.#relays.get(update.instance) !== undefined)
+			this.#relays.set(update.instance, this.#speaker?.instance ?? "");
 		if (!isOwn) this.#options.onUpdate(update);
 		this.#soon();
 	}

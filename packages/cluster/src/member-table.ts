@@ -87,6 +87,8 @@ interface GossipedMembersOptions {
 /** Keeps nodes in the view to which there is no link, by what others say about them. */
 export class GossipedMembers {
 	readonly #options: GossipedMembersOptions;
+	/** The instances of members that were lost because they did not refute a suspicion in time. A late refutation brings them back. */
+	readonly #lost = new BoundedMap<string, true>(MAX_LOST);
 	#areAll = false;
 
 	constructor(options: GossipedMembersOptions) {
@@ -97,15 +99,19 @@ export class GossipedMembers {
 	receive(update: MemberUpdate): void {
 		const { table, lists, fits, onUpdate, onGone } = this.#options;
 		const { status, node } = update;
+		const { areMany } = this.#options.links;
+		if (!areMany) this.#areAll = false;
 		const known = table.findInstance(update.instance);
 		if (known?.connection.link !== undefined) return;
 		if (status === "dead" || status === "left") {
-			if (known !== undefined) onGone(known, status === "left" ? "left" : "lost");
+			if (known === undefined) return;
+			if (status === "dead") this.#lost.set(update.instance, true);
+			onGone(known, status === "left" ? "left" : "lost");
 			return;
 		}
-		const { areMany } = this.#options.links;
 		const isSuspected = status === "suspect";
-		if (node === undefined || (known === undefined && !areMany)) return;
+		if (node === undefined) return;
+		if (known === undefined && !areMany && (isSuspected || !this.#lost.delete(update.instance))) return;
 		if (isSuspected && known?.silent) return;
 		const member = known ?? new Member({ ...update, dialsLate: true }, fits, table.followers);
 		member.imagine(node, lists.find(update.functions));
@@ -121,13 +127,14 @@ export class GossipedMembers {
 	 * them come in one.
 	 */
 	addOmitted(): void {
-		if (!this.#options.links.areMany) this.#areAll = false;
-		else if (!this.#areAll) this.addAll();
+		if (this.#options.links.areMany && !this.#areAll) this.addAll();
 	}
 
 	addAll(): void {
+		// Members without a link were busy only because the cluster was small.
+		const updates = this.#areAll ? this.#omitted() : this.#others();
 		this.#areAll = true;
-		for (const update of this.#omitted()) this.receive(update);
+		for (const update of updates) this.receive(update);
 	}
 
 	/** The addresses of the nodes that others report as living, and that are not members. A large cluster has none. */
@@ -138,10 +145,15 @@ export class GossipedMembers {
 	}
 
 	#omitted(): MemberUpdate[] {
-		const { roster, instance: own, table } = this.#options;
-		return roster.living().filter(({ instance }) => instance !== own && table.findInstance(instance) === undefined);
+		return this.#others().filter(({ instance }) => this.#options.table.findInstance(instance) === undefined);
+	}
+
+	#others(): MemberUpdate[] {
+		return this.#options.roster.living().filter(({ instance }) => instance !== this.#options.instance);
 	}
 }
+
+const MAX_LOST = 1_000;
 
 /** The maximum number of lists that are remembered. */
 const MAX_LISTS = 100;

@@ -90,6 +90,18 @@ describe("of nodes that may not dial each other's addresses, as on different NAT
 		},
 	);
 
+	it("one that refutes a suspicion only after it was lost is a member again", async () => {
+		const all = await linkedBySeeds();
+		all.part((from, to) => ![from, to].includes("d") || [from, to].includes("a"));
+		await all.pass(5_000);
+		// Its link to a stays open, but it does not learn of the suspicion in time.
+		all.deaf = ["d"];
+		await all.until(() => eventsOf(all, "b", "d").includes("lost"), 60_000);
+		all.deaf = [];
+		await all.until(() => all.of("b").membership.find("d") !== undefined, 120_000);
+		expect(all.of("b").membership.find("d")).toMatchObject({ busy: true, silent: false });
+	});
+
 	it("none is lost when a node crashes that is not the only one to reach it (G7)", async () => {
 		const all = await linkedBySeeds([...NAMES, "e"]);
 		all.part((from, to) => ![from, to].includes("d") || [from, to].includes("a"));
