@@ -83,3 +83,26 @@ it("a report that was requested before a node left does not count for that node'
 	for (const respond of requests) respond([[ID, ON_B]]);
 	expect(await found).toEqual(ON_B);
 });
+
+it("a node whose suspicion overlaps a synchronization is asked once more, also if the directory is invalidated meanwhile", async () => {
+	let members = ["a", "b", "c"];
+	const [ofB, ofC] = [Promise.withResolvers<Entry[]>(), Promise.withResolvers<Entry[]>()];
+	let requests = 0;
+	const directory = new Directory({
+		self: "a",
+		members: () => members,
+		clock: { now: () => 0 },
+		hasLeft: async () => true,
+		end: () => undefined,
+		ask: async (member) => (member !== "c" ? ofB.promise : (requests += 1) === 1 ? ofC.promise : []),
+	});
+	const synced = directory.sync();
+	members = ["a", "b"];
+	ofC.reject(new Error("suspected"));
+	await turn();
+	members = ["a", "b", "c"];
+	directory.invalidate();
+	ofB.resolve([]);
+	await synced;
+	expect(requests).toBe(2);
+});

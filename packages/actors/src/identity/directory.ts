@@ -199,8 +199,8 @@ export class Directory {
 			await syncing;
 			if (syncing !== this.#syncing || members.join() !== [...this.#options.members()].sort().join()) continue;
 			if (members.every((member) => this.#synced.has(member))) return;
-			// A node was suspected when its request failed, and has refuted that since.
-			this.#syncing = this.#syncAll(members);
+			// A node was suspected when its request failed, and has refuted that since. Without members, the next round starts the requests.
+			if (this.#members.length > 0) this.#syncing = this.#syncAll(members);
 		}
 	}
 

@@ -7,7 +7,7 @@
  * H3  a request to an unreachable node fails only after a dial has timed out. So for a while after a failure, lookups for that owner
  *     begin with the search.
  */
-import { type Clock, isSkeinError, SkeinError, wait } from "@skein/kernel";
+import { type Clock, isSkeinError, SkeinError, waitAtMost } from "@skein/kernel";
 import type { OwnerResponse } from "./directory.js";
 import { identityOf } from "./identity.js";
 import { type ActorLookup, findHosted } from "./identity-calls.js";
@@ -45,8 +45,8 @@ export class HostSearch {
 		const known = this.#outages.get(owner);
 		if (known !== undefined) {
 			void this.#probe(owner, () => askOwner({ ...lookup, isMissed: false, isSought: true }));
-			const found = await Promise.race([this.#search(lookup, known), wait(this.#clock, EARLY_SEARCH_MS)]);
-			if (found !== undefined) return found;
+			const found = await waitAtMost(this.#clock, EARLY_SEARCH_MS, this.#search(lookup, known));
+			if (found) return found;
 		}
 		try {
 			return await askOwner(lookup);
