@@ -94,7 +94,11 @@ it("a node whose suspicion overlaps a synchronization is asked once more, also i
 		clock: { now: () => 0 },
 		hasLeft: async () => true,
 		end: () => undefined,
-		ask: async (member) => (member !== "c" ? ofB.promise : (requests += 1) === 1 ? ofC.promise : []),
+		async ask(member) {
+			if (member !== "c") return ofB.promise;
+			requests += 1;
+			return requests === 1 ? ofC.promise : [];
+		},
 	});
 	const synced = directory.sync();
 	members = ["a", "b"];
