@@ -10,7 +10,7 @@
  * a tunnel. So the peer's port is probed on loopback when it is announced. Only a peer on this machine can respond there.
  */
 import { type Heartbeat, type Member, probeHeartbeat, startHeartbeat } from "@skein/cluster";
-import { type Clock, type Hello, type Link, type PeerLiveness, wait } from "@skein/kernel";
+import type { Clock, Hello, Link, PeerLiveness } from "@skein/kernel";
 import { isLoopback, parseAddress } from "@skein/transport";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import { isNatsHere } from "./may-dial.js";
@@ -18,7 +18,6 @@ import { isNatsHere } from "./may-dial.js";
 const LOOPBACK = "127.0.0.1";
 /** A peer that has not responded on loopback this many milliseconds after its link was made may be on another machine. */
 const ANNOUNCE_TIMEOUT_MS = 1_000;
-const LINK_END_MS = 1_000;
 
 export interface HeartbeatsOptions {
 	readonly config: Pick<ResolvedConfig, "listen" | "discovery">;
@@ -89,10 +88,7 @@ export class Heartbeats {
 		const before = await this.#isHere.get(peer);
 		if (before !== undefined) return before;
 		const response = await this.#ping(peer);
-		if (response !== "gone") return response === undefined ? undefined : true;
-		// The peer may have crashed since it announced the port. Then its link ends now.
-		await wait(this.#options.clock, LINK_END_MS);
-		return peer.connection.link === undefined ? undefined : false;
+		return response === undefined ? undefined : response !== "gone";
 	}
 
 	/** A peer that is not on this machine cannot reach the port of this node either. */
