@@ -1,7 +1,7 @@
 /** Counts the lost nodes that may still be running on the other side of a partition in which both sides continue. */
 import { isClusterNode, type NodeView } from "@skein/kernel";
+import { nameOf, type SeenNode } from "./known-nodes.js";
 import type { ClusterEvent } from "./membership-contract.js";
-import { nameOf, type SeenNode } from "./split-watch.js";
 
 export class DetachedNodes {
 	readonly #nodes: () => readonly NodeView[];

@@ -19,5 +19,6 @@ export {
 	type SplitMember,
 	takeLease,
 } from "./resolve-split.js";
-export { LEASE_TIMEOUT_SHARE, type SplitRules, SplitWatch, type SplitWatchOptions } from "./split-watch.js";
+export type { SplitRules } from "./split-vote.js";
+export { LEASE_TIMEOUT_SHARE, SplitWatch, type SplitWatchOptions } from "./split-watch.js";
 export { suspicionTimeout } from "./suspicion.js";

@@ -1,8 +1,14 @@
 /** The memberships of many nodes in one process. The test controls links, time and random numbers. */
-import { type ClusterEvent, createMembership, type Member, type Membership, SplitWatch } from "@skein/cluster";
+import {
+	type ClusterEvent,
+	createMembership,
+	type Member,
+	type Membership,
+	type SplitRules,
+	SplitWatch,
+} from "@skein/cluster";
 import {
 	type ControlMessage,
-	CUT_OFF,
 	type Hello,
 	type Labels,
 	type Link,
@@ -34,6 +40,8 @@ export interface SimulatedNodesOptions {
 	readonly pings?: boolean;
 	/** Whether nodes may dial the addresses that others report. Default: yes. */
 	readonly mayDial?: boolean;
+	/** Default: `keep-majority`. */
+	readonly rules?: SplitRules;
 }
 
 /** The milliseconds that a message takes. */
@@ -195,12 +203,12 @@ export class SimulatedNodes {
 		const links = new Set<End>();
 		const self: NodeView & { labels: Labels } = { ...node, ...state, instance, address: hello.address };
 		const split = new SplitWatch({
-			rules: { strategy: "keep-majority" },
+			rules: this.#options.rules ?? { strategy: "keep-majority" },
 			self,
 			detectionMs: SILENCE,
 			clock: this.clock,
-			onChange(_, label) {
-				const labels: Labels = label === undefined ? {} : { [CUT_OFF]: label };
+			onChange(_, changed) {
+				const labels: Labels = Object.fromEntries(Object.entries(changed).filter(([, value]) => value !== undefined));
 				self.labels = labels;
 				node.labels = labels;
 				membership.broadcast({ kind: "description", node: { ...node } });
@@ -259,10 +267,10 @@ export class SimulatedNodes {
 	}
 
 	/** Lets time pass in steps, and lets everything happen that follows. */
-	async pass(milliseconds: number): Promise<void> {
+	async pass(milliseconds: number, step = 5): Promise<void> {
 		for (const end = this.clock.now() + milliseconds; this.clock.now() < end;) {
 			await turn();
-			this.clock.advance(Math.min(5, end - this.clock.now()));
+			this.clock.advance(Math.min(step, end - this.clock.now()));
 		}
 		await turn();
 	}

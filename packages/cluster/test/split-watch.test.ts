@@ -1,6 +1,6 @@
 // Tests which nodes take part during a network partition. Each node decides this for itself.
 import { LEASE_TIMEOUT_SHARE, type SplitRules, SplitWatch, type SplitWatchOptions } from "@skein/cluster";
-import { CUT_OFF, type NodeView, SINCE, type Standing, wait } from "@skein/kernel";
+import { type NodeView, SINCE, type Standing, wait } from "@skein/kernel";
 import { createSeededRandom, createVirtualClock } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 
@@ -46,9 +46,9 @@ class Nodes {
 			},
 			...{ labels: { [SINCE]: `${this.#starts}` }, free: {}, running: 0, draining: false },
 		};
-		const onChange = (_: Standing, label: string | undefined): void => {
-			const { [CUT_OFF]: _before, ...labels } = node.labels;
-			node.labels = label === undefined ? labels : { ...labels, [CUT_OFF]: label };
+		const onChange: SplitWatchOptions["onChange"] = (_, changed) => {
+			const labels = Object.entries({ ...node.labels, ...changed });
+			node.labels = Object.fromEntries(labels.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])));
 			for (const [other, place] of this.#places) {
 				if (place.sees.has(name)) this.#soon(100, () => this.#places.get(other)?.watch.onEvent("changed", node));
 			}
@@ -181,6 +181,35 @@ describe("during a network partition", () => {
 		expect(nodes.standings).toBe("a+ b+ c+ d+ e+");
 	});
 
+	it("it waits for two delays if it misses a node, because the others may have lost it, too (P2)", () => {
+		const nodes = new Nodes(majority, "abcde");
+		nodes.cut("ab");
+		nodes.pass(3 * PAUSE);
+		nodes.kill("e");
+		nodes.pass(3 * PAUSE);
+		nodes.heal();
+		nodes.pass(2 * PAUSE - 1_000);
+		expect(nodes.standings).toBe("a- b- c+ d+");
+		nodes.pass(3_000);
+		expect(nodes.standings).toBe("a+ b+ c+ d+");
+	});
+
+	it.each<[SplitRules, string]>([
+		[majority, "a+ b+ c- d- e-"],
+		[{ strategy: "keep-oldest" }, "a+ b+ c- d- e-"],
+		[{ strategy: "static-quorum", quorum: 3 }, "a- b- c+ d+ e+"],
+	])("only one side continues if a node moves from the winning side to the losing one: %o", (rules, after) => {
+		for (let seed = 1; seed <= 20; seed += 1) {
+			const nodes = new Nodes(rules, "abcde", seed);
+			nodes.cut("de");
+			nodes.pass(6 * PAUSE);
+			nodes.cut("ab");
+			nodes.heal("ab");
+			nodes.pass(10 * PAUSE, () => expect(nodes.conflicts(), `seed ${seed}`).toEqual([]));
+			expect(nodes.standings, `seed ${seed}`).toBe(after);
+		}
+	});
+
 	it("a node does not continue alone if the one that made its side the majority was already gone (P4)", () => {
 		const nodes = new Nodes({ ...majority, fewest: 3 }, "abc");
 		nodes.cut("a");
@@ -243,6 +272,56 @@ describe("during a network partition", () => {
 		nodes.pass(30_000);
 		expect(nodes.standings).toBe("a+ b+ c+ d+ e+");
 	});
+});
+
+describe("if no side has continued and a node stays away", () => {
+	it.each<[SplitRules, string]>([
+		[majority, "a+ b+ c+ d+ e-"],
+		[{ strategy: "keep-oldest" }, "a+ b+ c+ d+ e-"],
+		[{ strategy: "static-quorum", quorum: 3 }, "a+ b+ c+ d+ e-"],
+		[{ strategy: "down-all" }, "a- b- c- d- e-"],
+	])("the others take part again when they meet, if their strategy counts nodes: %o", (rules, after) => {
+		const nodes = new Nodes(rules, "abcde");
+		nodes.cut(..."abcde");
+		nodes.pass(6 * PAUSE);
+		expect(nodes.standings).toBe("a- b- c- d- e-");
+		nodes.heal("e");
+		nodes.pass(2 * PAUSE - 1_000);
+		expect(nodes.standings).toBe("a- b- c- d- e-");
+		nodes.pass(3_000);
+		expect(nodes.standings).toBe(after);
+	});
+
+	it("a node that has started again does not count, because it has forgotten the side that it was on", () => {
+		const nodes = new Nodes(majority, "abcde");
+		nodes.cut("ab");
+		nodes.pass(6 * PAUSE);
+		nodes.kill("c");
+		nodes.heal("de");
+		nodes.start("c");
+		nodes.pass(10 * PAUSE);
+		expect(nodes.standings).toBe("a- b- d+ e+ c-");
+	});
+
+	it("two quorums of a cluster that is too large do not both continue", () => {
+		const nodes = new Nodes({ strategy: "static-quorum", quorum: 2 }, "abcd");
+		nodes.cut("ab");
+		nodes.pass(10 * PAUSE);
+		expect(nodes.standings).toBe("a- b- c- d-");
+	});
+});
+
+it("a node that reaches all that it had lost stays cut off if they have lost to nodes that it never met (P2)", () => {
+	const nodes = new Nodes(majority, "abc");
+	nodes.cut("c");
+	nodes.pass(6 * PAUSE);
+	for (const name of "xyz") nodes.start(name);
+	nodes.pass(6 * PAUSE);
+	nodes.cut("ab", "c");
+	nodes.pass(6 * PAUSE);
+	nodes.heal("abc");
+	nodes.pass(10 * PAUSE);
+	expect(nodes.standings).toBe("a- b- c- x+ y+ z+");
 });
 
 describe("with a lease", () => {

@@ -15,7 +15,15 @@ export type {
 	NodeView,
 	Standing,
 } from "./contract/cluster-view.js";
-export { CUT_OFF, countThreads, isClusterNode, isCordoned, SINCE, UNSCHEDULABLE } from "./contract/cluster-view.js";
+export {
+	CUT_OFF,
+	countThreads,
+	isClusterNode,
+	isCordoned,
+	SIDE,
+	SINCE,
+	UNSCHEDULABLE,
+} from "./contract/cluster-view.js";
 export type {
 	ControlMessage,
 	Hello,

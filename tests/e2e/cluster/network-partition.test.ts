@@ -92,4 +92,36 @@ describe("in a network partition", () => {
 			}
 			expect(mostAtOnce).toBe(1);
 		}));
+
+	it.each([1, 2, 3])("no actor lives twice if a node moves to the side that has lost (seed %i)", (seed) =>
+		inCluster({ nodes: 5, seed }, async (cluster) => {
+			await spawnFn(askAll);
+			cluster.partition(["node-4", "node-5"]);
+			await cluster.advance("60s");
+			await spawnFn(askAll);
+			cluster.heal();
+			cluster.partition(["node-3", "node-4", "node-5", "program"]);
+			await cluster.advance("90s");
+			expect(await askFrom(cluster, "node-4")).toEqual(refused);
+			cluster.heal();
+			cluster.partition(["node-3", "node-4", "node-5"]);
+			await cluster.advance("60s");
+			for (const node of await askFrom(cluster, "node-1")) expect(node).toMatch(/^node-[12]$/);
+			expect(mostAtOnce).toBe(1);
+		}),
+	);
+
+	it("a majority takes part again after no side has survived, although a node stays away", () =>
+		inCluster({ nodes: 5, seed: 5 }, async (cluster) => {
+			await spawnFn(askAll);
+			cluster.partition(["node-1", "node-2", "program"]);
+			cluster.partition(["node-5"]);
+			await cluster.advance("60s");
+			expect(await askFrom(cluster, "node-1")).toEqual(refused);
+			cluster.heal();
+			cluster.partition(["node-5"]);
+			await cluster.advance("60s");
+			for (const node of await askAll()) expect(node).toMatch(/^node-[1-4]$/);
+			expect(mostAtOnce).toBe(1);
+		}));
 });

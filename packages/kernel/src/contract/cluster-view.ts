@@ -118,6 +118,9 @@ const PROGRAM = "skein/program";
 /** A node has this label while it is on the losing side of a network partition. */
 export const CUT_OFF = "skein/cut-off";
 
+/** While nodes are cut off, each node that does not take part says in this label whether the nodes that it reaches may continue. */
+export const SIDE = "skein/side";
+
 /** With `keep-oldest` nodes record in this label when they started, in milliseconds since 1970. */
 export const SINCE = "skein/since";
 

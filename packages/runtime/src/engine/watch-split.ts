@@ -3,7 +3,7 @@
  * whether the node is on the surviving side.
  */
 import { type ClusterEvent, type LeaseClaim, SplitWatch } from "@skein/cluster";
-import { type Clock, CUT_OFF, errorMessage, type NodeChange } from "@skein/kernel";
+import { type Clock, errorMessage, type NodeChange } from "@skein/kernel";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import type { SelfView } from "./node-part.js";
 import type { SplitLeaseOptions } from "./request-lease.js";
@@ -27,8 +27,6 @@ export function watchSplit(
 	{ self, clock, onEvent, change }: WatchSplitOptions,
 ): SplitWatch | undefined {
 	if (split === undefined) return undefined;
-	const setLabels = (labels: NodeChange["setLabels"], removeLabels: readonly string[] = []): void =>
-		change({ setLabels: labels, removeLabels, addTaints: [], removeTaints: [] });
 	const watch = new SplitWatch({
 		rules: split,
 		self,
@@ -38,12 +36,15 @@ export function watchSplit(
 			split.strategy === "lease-majority"
 				? splitLease({ address: split.lease!, login, clusterName, detectionMs: limits.idleTimeout })
 				: undefined,
-		onChange(standing, label) {
+		onChange(standing, labels) {
+			if (standing === "cut-off" && self.standing !== standing) warnCutOff(self.name);
 			self.standing = standing;
-			if (label !== undefined) {
-				setLabels({ [CUT_OFF]: label });
-				warnCutOff(self.name);
-			} else if (self.labels[CUT_OFF] !== undefined) setLabels({}, [CUT_OFF]);
+			const changed = Object.entries(labels).filter(([key, value]) => self.labels[key] !== value);
+			if (changed.length > 0) {
+				const setLabels = Object.fromEntries(changed.filter(([, value]) => value !== undefined));
+				const removeLabels = changed.flatMap(([key, value]) => (value === undefined ? [key] : []));
+				change({ setLabels, removeLabels, addTaints: [], removeTaints: [] });
+			}
 			onEvent({ kind: "changed", node: self.name });
 		},
 	});
