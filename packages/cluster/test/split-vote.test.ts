@@ -59,7 +59,7 @@ it("they do once they have stayed for two waiting periods", () => {
 	const { see } = start("abde");
 	see("lost", "de", 13);
 	see("joined", "de", 28);
-	expect(see("lost", "ab", 60)).toBe("whole without a vote");
+	expect(see("lost", "ab", 21)).toBe("whole without a vote");
 });
 
 it("a node that has voted for a side does not vote for another without it", () => {
