@@ -17,6 +17,7 @@ export {
 	despiteAbort,
 	findCurrentTask,
 	findLoopActivity,
+	hasTellsInFlight,
 	type OutputMemory,
 	provideOutputMemory,
 	provideResultKeeper,

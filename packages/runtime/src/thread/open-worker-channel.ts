@@ -13,6 +13,7 @@ import {
 	threadValues,
 	watchLoop,
 } from "@skein/pool/thread";
+import { isTell } from "../call/is-tell.js";
 import { adoptBarFlag } from "../map/progress-flag.js";
 import { setThreadSpawner } from "../spawn.js";
 import { Spawner } from "../spawner.js";
@@ -41,6 +42,8 @@ export function openWorkerChannel(opening: ChannelOpening): number {
 	setThreadSpawner(spawner);
 	outliveErrors();
 	caller.pending.unref();
-	watchLoop(() => caller.pending.values().some(({ record }) => (record as TaskCall).holdsProgram));
+	const holds = (tells: boolean) => (): boolean =>
+		caller.pending.values().some((call) => isTell(call) === tells && (call.record as TaskCall).holdsProgram);
+	watchLoop(holds(false), holds(true));
 	return threadId;
 }
