@@ -5,7 +5,7 @@
  * The other nodes of a side may have continued with this node counted, although this node never learned of it. So it
  * remembers each side that could have continued, and the nodes that it reaches must survive a partition of each.
  */
-import { isClusterNode, type NodeView, SIDE, type Standing } from "@skein/kernel";
+import { CUT_OFF, isClusterNode, type NodeView, SIDE, type Standing } from "@skein/kernel";
 import type { KnownNodes } from "./known-nodes.js";
 import { resolveSplit, type Split, type SplitMember } from "./resolve-split.js";
 
@@ -14,8 +14,15 @@ export interface SplitRules extends Pick<Split, "strategy" | "quorum" | "role" |
 	readonly fewest?: number | undefined;
 }
 
-/** The values of the label `SIDE`. With `unknown`, a count cannot tell whether another side continues. */
-export type Vote = "wins" | "loses" | "unknown";
+/** The values of the label `CUT_OFF`: on a node that has decided for itself, and on one that follows the nodes around it. */
+export const DECIDED = "decided";
+export const FOLLOWS = "follows";
+
+/**
+ * The values of the label `SIDE`. A node `vetoes` if it loses to a side of which some nodes that it reaches were no members, so
+ * that they cannot know of it.
+ */
+export type Vote = "wins" | "loses" | "vetoes";
 
 type Side = readonly SplitMember[];
 
@@ -79,20 +86,25 @@ export class SplitVote {
 	vote(): Vote {
 		const { strategy } = this.#rules;
 		if (this.isComplete) return "wins";
-		if (strategy === "lease-majority" || strategy === "down-all") return "unknown";
-		if (!this.#hasQuorum()) return "loses";
+		if (strategy === "lease-majority" || strategy === "down-all" || !this.#hasQuorum()) return "loses";
+		const here = this.#known.side(hasVote);
 		if (strategy === "static-quorum" && this.#standing === "cut-off") {
 			// A quorum does not depend on earlier sides, but the cluster may be large enough for two.
 			const all = this.#known.members().map((member) => ({ ...member, status: "up" as const }));
-			return survives(all, this.#known.side(), this.#rules) ? "wins" : "unknown";
+			return survives(all, here, this.#rules) ? "wins" : "loses";
 		}
-		return this.#survivesAll(this.#known.side()) ? "wins" : "loses";
+		const lostTo = this.#findLost(here);
+		if (lostTo.length === 0) return "wins";
+		const isKnownHere = (side: Side): boolean =>
+			namesOf(here).isSubsetOf(namesOf(side.filter(({ status }) => status === "up")));
+		return lostTo.every(isKnownHere) ? "loses" : "vetoes";
 	}
 
-	/** Whether this side depends on nodes that know of a side that it would not survive. */
+	/** Whether this side depends on nodes that have voted against it. A lease does not depend on nodes. */
 	isContradicted(): boolean {
-		const agrees = ({ labels }: NodeView): boolean => labels[SIDE] !== "loses";
-		return !this.#known.here().every(agrees) && !this.#survivesAll(this.#known.side(agrees));
+		const agrees = ({ labels }: NodeView): boolean => (labels[SIDE] ?? "wins") === "wins";
+		if (this.#rules.strategy === "lease-majority" || this.#known.here().every(agrees)) return false;
+		return this.#findLost(this.#known.side(agrees)).length > 0;
 	}
 
 	/** With a lease: whether the other side should get it if both ask. */
@@ -100,9 +112,10 @@ export class SplitVote {
 		return !survives(this.#known.members(), this.#known.side(), { ...this.#rules, strategy: "keep-majority" });
 	}
 
-	#survivesAll(here: Side): boolean {
+	/** The sides in whose partition the nodes `here` would not continue. */
+	#findLost(here: Side): Side[] {
 		const { fewest = 0 } = this.#rules;
-		return this.#allSides().every((side) => side.length < fewest || survives(side, here, this.#rules));
+		return this.#allSides().filter((side) => side.length >= fewest && !survives(side, here, this.#rules));
 	}
 
 	#allSides(): Side[] {
@@ -131,5 +144,8 @@ function survives(members: Side, here: Side, rules: SplitRules): boolean {
 	const gone = new Set([...unreachable, ...resolveSplit({ ...rules, members, unreachable })]);
 	return members.some(({ name }) => !gone.has(name));
 }
+
+/** A node that follows remembers no sides, so two of them could count it. */
+const hasVote = ({ labels }: NodeView): boolean => labels[CUT_OFF] !== FOLLOWS;
 
 const namesOf = (side: Side): Set<string> => new Set(side.map(({ name }) => name));

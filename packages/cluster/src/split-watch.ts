@@ -11,13 +11,13 @@
  *     off, too.
  * P4  A node that is lost during the second waiting period was already gone when it was counted. So there is a new
  *     decision, in which the nodes that were lost before count again.
- * P5  A node that says that its side loses is not counted for that side. It knows of a side that may have continued.
+ * P5  A node that votes against its side is not counted for it, because it knows of another that may have continued.
  */
 import { type Clock, CUT_OFF, isClusterNode, type NodeView, SIDE, type Standing, type Timer } from "@skein/kernel";
 import { KnownNodes, nameOf, type SeenNode } from "./known-nodes.js";
 import type { ClusterEvent } from "./membership-contract.js";
 import type { LeaseClaim } from "./resolve-split.js";
-import { type SplitRules, SplitVote, type Vote } from "./split-vote.js";
+import { DECIDED, FOLLOWS, type SplitRules, SplitVote, type Vote } from "./split-vote.js";
 
 /** The labels in which a node tells others its standing. A label that is undefined must be removed. */
 export interface SplitLabels {
@@ -37,12 +37,6 @@ export interface SplitWatchOptions {
 	readonly takeLease?: ((claim: LeaseClaim) => Promise<boolean>) | undefined;
 }
 
-/**
- * The values of the label `CUT_OFF`: on a node that has decided for itself, and on one that follows the nodes around
- * it.
- */
-const DECIDED = "decided";
-const FOLLOWS = "follows";
 /**
  * The number of waiting periods for which a node counts as new. By then, the nodes that were there before have noticed
  * a partition and decided.
@@ -75,6 +69,7 @@ export class SplitWatch {
 	/** The time since which a node that is cut off meets the condition of P2. */
 	#mayReturnSince: number | undefined;
 	#hasDecided = false;
+	#isClosed = false;
 	#timer: Timer | undefined;
 	#voteTimer: Timer | undefined;
 	/** Counts how often the node has considered its standing. A response to an earlier request is then out of date. */
@@ -114,10 +109,11 @@ export class SplitWatch {
 		if (this.#follows(instance, now)) this.#become("cut-off", FOLLOWS);
 		// Other events must not delay the decision.
 		if (silent !== wasSilent || (kind !== "changed" && kind !== "suspected")) this.#consider();
-		if (this.standing !== "whole") this.#voteSoon();
+		if (this.standing !== "whole" && !this.#isClosed) this.#voteSoon();
 	}
 
 	close(): void {
+		this.#isClosed = true;
 		this.#round += 1;
 		this.#timer?.cancel();
 		this.#voteTimer?.cancel();
@@ -227,7 +223,7 @@ export class SplitWatch {
 		if (here.some((labels) => !(CUT_OFF in labels || SIDE in labels))) return true;
 		if (this.#labels[CUT_OFF] === FOLLOWS) return false;
 		// Nodes of 0.3 do not vote.
-		if (this.#vote.isComplete) return here.every((labels) => labels[SIDE] !== "loses");
+		if (this.#vote.isComplete) return here.every((labels) => labels[SIDE] !== "vetoes");
 		return [this.#labels, ...here].every(
 			(labels) => labels[CUT_OFF] === FOLLOWS || (labels[CUT_OFF] === DECIDED && labels[SIDE] === "wins"),
 		);

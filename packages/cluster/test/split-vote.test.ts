@@ -27,7 +27,7 @@ function start(others: string) {
 		onChange: (standing, labels) => void changes.push(`${standing} ${labels[SIDE] ?? "without a vote"}`),
 	});
 	/** Reports an event for each of the nodes, and then lets the seconds pass. Returns the last change. */
-	const see = (kind: "joined" | "lost", names: string, seconds: number, labels?: Labels): string | undefined => {
+	const see = (kind: "joined" | "lost" | "left", names: string, seconds: number, labels?: Labels): string | undefined => {
 		for (const name of names) watch.onEvent(kind, nodeOf(name, labels));
 		clock.advance(seconds * 1_000);
 		return changes.at(-1);
@@ -45,14 +45,14 @@ it("a node publishes no vote while no node is cut off", () => {
 it("nodes that are still cut off do not make a majority, even if the loss is noticed late", () => {
 	const { see } = start("ab");
 	see("joined", "de", 12, WINS);
-	expect(see("lost", "ab", 60)).toBe("cut-off loses");
+	expect(see("lost", "ab", 60)).toBe("cut-off vetoes");
 });
 
 it("outvoted nodes that come back do not make a majority against the side that has outvoted them", () => {
 	const { see } = start("abde");
 	see("lost", "de", 13);
 	expect(see("joined", "de", 9, WINS)).toBe("whole without a vote");
-	expect(see("lost", "ab", 60)).toBe("cut-off loses");
+	expect(see("lost", "ab", 60)).toBe("cut-off vetoes");
 });
 
 it("they do once they have stayed for two waiting periods", () => {
@@ -67,7 +67,7 @@ it("a node that has voted for a side does not vote for another without it", () =
 	expect(see("lost", "abde", 60)).toBe("cut-off loses");
 	expect(see("joined", "ab", 15, WINS)).toBe("cut-off wins");
 	see("joined", "de", 9, WINS);
-	expect(see("lost", "ab", 60)).toBe("cut-off loses");
+	expect(see("lost", "ab", 60)).toBe("cut-off vetoes");
 });
 
 it.each([
@@ -77,6 +77,20 @@ it.each([
 	const { see } = start("abde");
 	see("lost", "abe", 5);
 	expect(see("joined", "e", 21, { [SIDE]: vote })).toBe(end);
+});
+
+it("a node that follows does not make a majority", () => {
+	const { see } = start("abde");
+	see("lost", "abde", 60);
+	see("joined", "a", 1, WINS);
+	expect(see("joined", "b", 60, { [CUT_OFF]: "follows" })).toBe("cut-off loses");
+});
+
+it("a node that misses nobody returns although another has not seen who left", () => {
+	const { see } = start("abde");
+	see("lost", "bde", 60);
+	see("left", "a", 1);
+	expect(see("joined", "bde", 11, { [CUT_OFF]: "decided", [SIDE]: "loses" })).toBe("whole without a vote");
 });
 
 it("nodes that are cut off wait for one that does not vote, as a node of 0.3", () => {
