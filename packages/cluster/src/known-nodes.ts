@@ -66,7 +66,8 @@ export class KnownNodes {
 
 	/** Returns true if the lost node has started again at its address, and this node met it there before it learned of the loss. */
 	isBack(lost: SeenNode, now: number): boolean {
-		const after = Math.max(this.#known.get(lost.instance ?? "")?.since ?? 0, now - 2 * this.#detectionMs);
+		const { since: metAt = 0, lostAt: silentAt = now } = this.#known.get(lost.instance ?? "") ?? {};
+		const after = Math.max(metAt, silentAt - 2 * this.#detectionMs);
 		for (const { node, since, lostAt } of this.#known.values()) {
 			if (since > after && lostAt === undefined && node.address === lost.address && nameOf(node) === nameOf(lost))
 				return true;

@@ -27,13 +27,18 @@ function start(others: string) {
 		onChange: (standing, labels) => void changes.push(`${standing} ${labels[SIDE] ?? "without a vote"}`),
 	});
 	/** Reports an event for each of the nodes, and then lets the seconds pass. Returns the last change. */
-	const see = (kind: "joined" | "lost" | "left", names: string, seconds: number, labels?: Labels): string | undefined => {
+	const see = (
+		kind: "joined" | "lost" | "left",
+		names: string,
+		seconds: number,
+		labels?: Labels,
+	): string | undefined => {
 		for (const name of names) watch.onEvent(kind, nodeOf(name, labels));
 		clock.advance(seconds * 1_000);
 		return changes.at(-1);
 	};
 	see("joined", others, 60);
-	return { see, changes };
+	return { see, changes, watch, clock };
 }
 
 it("a node publishes no vote while no node is cut off", () => {
@@ -91,6 +96,15 @@ it("a node that misses nobody returns although another has not seen who left", (
 	see("lost", "bde", 60);
 	see("left", "a", 1);
 	expect(see("joined", "bde", 11, { [CUT_OFF]: "decided", [SIDE]: "loses" })).toBe("whole without a vote");
+});
+
+it("a node that has started again is not missed, however long it stays suspected", () => {
+	const { see, watch, clock } = start("abd");
+	watch.onEvent("joined", { ...nodeOf("a"), instance: "a2" });
+	clock.advance(9_000);
+	watch.onEvent("suspected", { ...nodeOf("a"), silent: true });
+	clock.advance(12_000);
+	expect(see("lost", "a", 9)).toBe("whole without a vote");
 });
 
 it("nodes that are cut off wait for one that does not vote, as a node of 0.3", () => {
