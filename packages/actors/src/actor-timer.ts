@@ -4,12 +4,10 @@
  * T1  a tick is a message: it waits for the one that runs, and the next one is counted from its end.
  * T2  an error is printed where the actor lives, and the timer continues.
  * T3  the timer ends with the instance that started it.
- * T4  a finished program may pause the timers of keyed actors. Each tick is delayed at most once.
  */
 import { type Clock, errorMessage, type Timer } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import { type ActorCell, ActorTurn } from "./actor-cell.js";
-import { identityOf } from "./identity/identity.js";
 import { classLimits } from "./message-limits.js";
 
 export interface TimerOptions {
@@ -21,9 +19,6 @@ export interface TimerOptions {
 	readonly repeats: boolean;
 	readonly run: () => unknown;
 }
-
-/** @internal For each session, the time until which the timers of its keyed actors are paused (T4). */
-export const pausedUntil: WeakMap<object, number> = new WeakMap();
 
 /** A timer of an actor, created by `currentActor().every()` or `after()`. It ends with the actor's instance. */
 export class ActorTimer implements Disposable {
@@ -61,15 +56,7 @@ export class ActorTimer implements Disposable {
 	}
 
 	#wait(): void {
-		this.#timer = this.#clock.schedule(this.#options.delay, () => this.#onDue());
-	}
-
-	#onDue(): void {
-		const { id, stay } = this.#options.cell;
-		const until = pausedUntil.get(stay);
-		const pause = until === undefined || identityOf(id) === undefined ? 0 : until - this.#clock.now();
-		if (pause > 0) this.#timer = this.#clock.schedule(pause, () => void this.#tick());
-		else void this.#tick();
+		this.#timer = this.#clock.schedule(this.#options.delay, () => void this.#tick());
 	}
 
 	async #tick(): Promise<void> {

@@ -21,11 +21,6 @@ export interface EndingSession {
 	countUnsaved(): Promise<Unsaved | undefined>;
 }
 
-interface PolledSession {
-	findIdleMark(): Promise<IdleMark>;
-	pauseTimers(duration: number): Promise<void>;
-}
-
 /** `busy`: the program has to keep running because of its actors. `unconfirmed`: the next `beforeExit` decides. */
 export type Activity = "busy" | "unconfirmed" | "idle";
 
@@ -44,8 +39,6 @@ const COUNT_TIMEOUT_MS = 2_000;
 /** The bounds of the backoff between two polls. */
 const MIN_POLL_MS = 10;
 const MAX_POLL_MS = 500;
-/** How long the timers of keyed actors are paused. The backoff and the next two rounds have to fit into it. */
-const PAUSE_MS = 2 * MAX_POLL_MS;
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 /** The listeners that `skein run --profile` and progress bars add are not the program's. */
@@ -90,7 +83,7 @@ export class ProgramEnd {
 			await this.#actors.endAll();
 			this.close();
 		} else if (activity === "unconfirmed") {
-			// The sooner the second round follows, the less likely it is that a tick comes between them.
+			// Both rounds must fit between two ticks of a keyed actor whose messages a spawned one passes on.
 			await wait(realClock, 0);
 		} else {
 			await wait(realClock, this.#delay);
@@ -105,11 +98,8 @@ export class ProgramEnd {
  * A thread may pass work to one that has already responded, or start a chain of messages while it is asked. So the actors are idle only if
  * two rounds agree that no spawned actor has passed work on, with a `beforeExit` between them, at which no message was in flight.
  * What keyed actors send does not count, because their timers must not keep a program alive.
- *
- * A spawned actor may pass on their ticks so often that two rounds never agree. So if a round is not confirmed, those timers are paused.
- * Only work that does not depend on them then goes on.
  */
-export class IdleRounds<Session extends PolledSession> {
+export class IdleRounds<Session extends { findIdleMark(): Promise<IdleMark> }> {
 	/** Those of the last round, if it is unconfirmed. */
 	#marks: Map<Session, IdleMark> | undefined;
 
@@ -118,12 +108,9 @@ export class IdleRounds<Session extends PolledSession> {
 		const before = this.#marks;
 		this.#marks = undefined;
 		const marks = await Promise.all(sessions.map((session) => session.findIdleMark()));
-		if (before !== undefined) {
-			if (sessions.every((session, at) => before.get(session) === marks[at])) return "idle";
-			await Promise.all(sessions.map((session) => session.pauseTimers(PAUSE_MS)));
-			return "busy";
-		}
 		if (marks.includes(false)) return "busy";
+		if (before !== undefined)
+			return sessions.every((session, at) => before.get(session) === marks[at]) ? "idle" : "busy";
 		this.#marks = new Map(sessions.map((session, at) => [session, marks[at]!]));
 		return "unconfirmed";
 	}

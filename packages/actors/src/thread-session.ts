@@ -3,7 +3,7 @@
  * home is gone.
  */
 import { isSkeinError, wait } from "@skein/kernel";
-import { hasTellsInFlight, type RunningTask } from "@skein/runtime/seam";
+import type { RunningTask } from "@skein/runtime/seam";
 import {
 	type ActorEnd,
 	type EvacuationOptions,
@@ -15,7 +15,6 @@ import {
 	type VacateResult,
 } from "./actor-call.js";
 import type { ActorCell, CellOwner, NextCell } from "./actor-cell.js";
-import { pausedUntil } from "./actor-timer.js";
 import { BackgroundWork } from "./background-work.js";
 import { logCrash, sendableEnd, warnOfUnsavedIdle } from "./cell-errors.js";
 import { cellsOn } from "./describe-cells.js";
@@ -139,13 +138,8 @@ export class ThreadSession implements CellOwner {
 		await wait(this.#task.clock, 0);
 		const isBusy = (cell: ActorCell): boolean => identityOf(cell.id) === undefined && (!cell.isIdle || cell.timers > 0);
 		if (await this.#background.isPending(() => this.#cells.values().some(isBusy))) return false;
-		if (hasTellsInFlight()) return takesMark && Number.NaN;
 		for (const cell of this.#cells) this.#noteCalls(cell);
 		return takesMark ? this.#lastCall : true;
-	}
-
-	pauseTimers(duration: number): void {
-		pausedUntil.set(this, this.#task.clock.now() + duration);
 	}
 
 	#noteCalls({ id, lastCall }: ActorCell): void {

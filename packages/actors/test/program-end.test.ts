@@ -67,22 +67,7 @@ it.each([
 	["has sent a message since it responded", [7, 8], ["unconfirmed", "busy"]],
 	["has passed on the last of its messages", [7, 8, 9, 9], ["unconfirmed", "busy", "unconfirmed", "idle"]],
 ])("whether a program is idle if one of its threads %s", async (_, marks, expected) => {
-	const pauseTimers = async () => undefined;
-	const sessions = [async () => 3, async () => marks.shift()!].map((findIdleMark) => ({ findIdleMark, pauseTimers }));
+	const sessions = [{ findIdleMark: async () => 3 }, { findIdleMark: async () => marks.shift()! }];
 	const rounds = new IdleRounds();
 	for (const activity of expected) expect(await rounds.ask(sessions)).toBe(activity);
-});
-
-it.each([
-	["stay on while a thread is busy", [false, false, false], 0],
-	["stay on if the actors are idle", [7, 7], 0],
-	["are paused if a message was passed on between two rounds", [7, 8], 1],
-	["are paused while tells are in flight", [Number.NaN, Number.NaN], 1],
-	["are paused if only the second round finds work", [7, false, false], 1],
-])("the timers of keyed actors %s", async (_, marks, pauses) => {
-	const pauseTimers = vi.fn(async () => undefined);
-	const sessions = [{ findIdleMark: async () => marks.shift()!, pauseTimers }];
-	const rounds = new IdleRounds();
-	while (marks.length > 0) await rounds.ask(sessions);
-	expect(pauseTimers).toHaveBeenCalledTimes(pauses);
 });

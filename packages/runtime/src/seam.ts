@@ -17,7 +17,6 @@ export {
 	despiteAbort,
 	findCurrentTask,
 	findLoopActivity,
-	hasTellsInFlight,
 	type OutputMemory,
 	provideOutputMemory,
 	provideResultKeeper,

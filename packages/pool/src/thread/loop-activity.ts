@@ -27,27 +27,19 @@ const MAX_CHECKS = 10;
 /** `guard-preloads.cts` adds the workers that preloaded modules start. */
 const workers: Set<Worker> = globalSlot("skein.nested-workers", () => new Set());
 /** Sessions share a probe. A second one would hide the listener that keeps the thread from ending. */
-const probe: { hasCalls?: () => boolean; hasTells?: () => boolean; result?: Promise<LoopActivity> } = globalSlot(
-	"skein.loop-probe",
-	() => ({}),
-);
+const probe: { hasCalls?: () => boolean; result?: Promise<LoopActivity> } = globalSlot("skein.loop-probe", () => ({}));
 
 /**
  * Called in a thread of the pool before it loads the program's modules.
  * @param hasCalls whether the thread waits for calls that it has made, which its event loop does not show
- * @param hasTells the same for tells, which get no reply that could start more work here
  */
-export function watchLoop(hasCalls: () => boolean, hasTells: () => boolean): void {
-	probe.hasTells = hasTells;
+export function watchLoop(hasCalls: () => boolean): void {
 	probe.hasCalls = hasCalls;
 	process.on("worker", (worker: Worker) => {
 		workers.add(worker);
 		worker.once("exit", () => workers.delete(worker));
 	});
 }
-
-/** Whether this thread has tells in flight for which a finished program waits. `findLoopActivity` leaves them out. */
-export const hasTellsInFlight = (): boolean => probe.hasTells?.() === true;
 
 /** Node lists the request of a blob's read for ever, because it keeps that for the next read. */
 const isPassive = (kind: string): boolean => kind === "MessagePort" || kind === "FileHandleReadWrap";

@@ -13,7 +13,6 @@ import {
 	threadValues,
 	watchLoop,
 } from "@skein/pool/thread";
-import { isTell } from "../call/is-tell.js";
 import { adoptBarFlag } from "../map/progress-flag.js";
 import { setThreadSpawner } from "../spawn.js";
 import { Spawner } from "../spawner.js";
@@ -42,8 +41,6 @@ export function openWorkerChannel(opening: ChannelOpening): number {
 	setThreadSpawner(spawner);
 	outliveErrors();
 	caller.pending.unref();
-	const holds = (tells: boolean) => (): boolean =>
-		caller.pending.values().some((call) => isTell(call) === tells && (call.record as TaskCall).holdsProgram);
-	watchLoop(holds(false), holds(true));
+	watchLoop(() => caller.pending.values().some(({ record }) => (record as TaskCall).holdsProgram));
 	return threadId;
 }
