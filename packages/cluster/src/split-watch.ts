@@ -5,8 +5,8 @@
  * P1  One side ends everything that must be unique before the other side may begin it. All nodes decide one waiting
  *     period after the last node was lost. Those that continue then wait for another waiting period.
  * P2  A node that was cut off takes part again when it has been with a node that takes part, or when the nodes that it
- *     reaches agree that no other side can have continued. It waits for one period if it reaches all nodes that it had
- *     lost. Otherwise it waits for two, because the nodes that it has met may have lost others without knowing it yet.
+ *     reaches agree that no other side can have continued. The nodes that it has met may have lost others without
+ *     knowing it yet, so it waits for longer than one period.
  * P3  A new node does not know which nodes were lost before it came. If the nodes that it meets are cut off, it is cut
  *     off, too.
  * P4  A node that is lost during the second waiting period was already gone when it was counted. So there is a new
@@ -54,6 +54,9 @@ export const LEASE_TIMEOUT_SHARE = 0.4;
  * forgotten that the other side has it.
  */
 const MAX_LEASE_PERIODS = 2.5;
+/** The waiting periods of P2: for a node that misses no other, and for one that does. */
+const RETURN_PERIODS = 1.5;
+const INCOMPLETE_RETURN_PERIODS = 2;
 /** Events that arrive within this fraction of a waiting period lead to one vote, because a vote counts all nodes. */
 const VOTE_DELAY_SHARE = 0.01;
 
@@ -210,7 +213,7 @@ export class SplitWatch {
 		this.#labels = { [CUT_OFF]: cutOff, [SIDE]: votes ? this.#vote.vote() : undefined };
 		if (standing === "cut-off") {
 			const since = this.#mayReturn() ? (this.#mayReturnSince ?? now) : undefined;
-			const periods = this.#vote.isComplete ? 1 : 2;
+			const periods = this.#vote.isComplete ? RETURN_PERIODS : INCOMPLETE_RETURN_PERIODS;
 			this.#mayReturnSince = since;
 			this.#wait(since === undefined ? undefined : Math.max(0, since + periods * detectionMs - now));
 		} else this.#mayReturnSince = undefined;

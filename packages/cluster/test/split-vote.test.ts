@@ -84,6 +84,14 @@ it.each([
 	expect(see("joined", "e", 21, { [SIDE]: vote })).toBe(end);
 });
 
+it("a node does not return with one that notices its own losses a little late (P2)", () => {
+	const { see } = start("abde");
+	see("lost", "abde", 60);
+	// It hears from e that the others are alive.
+	see("joined", "abde", 12);
+	expect(see("lost", "abd", 1)).toBe("cut-off loses");
+});
+
 it("a node that follows does not make a majority", () => {
 	const { see } = start("abde");
 	see("lost", "abde", 60);
@@ -95,7 +103,7 @@ it("a node that misses nobody returns although another has not seen who left", (
 	const { see } = start("abde");
 	see("lost", "bde", 60);
 	see("left", "a", 1);
-	expect(see("joined", "bde", 11, { [CUT_OFF]: "decided", [SIDE]: "loses" })).toBe("whole without a vote");
+	expect(see("joined", "bde", 16, { [CUT_OFF]: "decided", [SIDE]: "loses" })).toBe("whole without a vote");
 });
 
 it("a node that has started again is not missed, however long it stays suspected", () => {
@@ -112,5 +120,5 @@ it("nodes that are cut off wait for one that does not vote, as a node of 0.3", (
 	see("lost", "abde", 60);
 	see("joined", "ab", 1, WINS);
 	expect(see("joined", "d", 60, { [CUT_OFF]: "decided" })).toBe("cut-off wins");
-	expect(see("joined", "e", 11, { [CUT_OFF]: "decided" })).toBe("whole without a vote");
+	expect(see("joined", "e", 16, { [CUT_OFF]: "decided" })).toBe("whole without a vote");
 });

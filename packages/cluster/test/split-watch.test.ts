@@ -170,12 +170,12 @@ describe("during a network partition", () => {
 		expect(nodes.standings).toBe("a- b- c+ d+ e+");
 	});
 
-	it("a node that was cut off takes part again one delay after it has met the others (P2)", () => {
+	it("a node that was cut off takes part again one and a half delays after it has met the others (P2)", () => {
 		const nodes = new Nodes(majority, "abcde");
 		nodes.cut("ab");
 		nodes.pass(3 * PAUSE);
 		nodes.heal();
-		nodes.pass(PAUSE - 1_000);
+		nodes.pass(1.5 * PAUSE - 1_000);
 		expect(nodes.standings).toBe("a- b- c+ d+ e+");
 		nodes.pass(3_000);
 		expect(nodes.standings).toBe("a+ b+ c+ d+ e+");
@@ -394,7 +394,8 @@ describe("without a cut", () => {
 		nodes.pass(30_000);
 		expect(nodes.standings).toBe("b-");
 		nodes.start("a");
-		nodes.pass(30_000);
+		// The new node follows the other, and so returns after it.
+		nodes.pass(33_000);
 		expect(nodes.standings).toBe("b+ a+");
 	});
 
@@ -425,7 +426,7 @@ describe("without a cut", () => {
 		const nodes = new Nodes({ strategy: "static-quorum", quorum: 3 }, "ab");
 		expect(nodes.standings).toBe("a- b-");
 		nodes.start("c");
-		nodes.pass(30_000);
+		nodes.pass(33_000);
 		expect(nodes.standings).toBe("a+ b+ c+");
 	});
 });
