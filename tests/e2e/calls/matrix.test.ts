@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { JoinError } from "skein";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { clusterOf, type TestCluster, TRANSPORTS } from "../../support/cluster-of.js";
+import { occupyThreads } from "../../support/occupy-threads.js";
 import {
 	abortedSoFar,
 	add,
@@ -14,7 +15,6 @@ import {
 	heavy,
 	Images,
 	NotFound,
-	sleep,
 	tagged,
 	throwText,
 	unsendable,
@@ -107,8 +107,7 @@ describe.each(TRANSPORTS)("over %s", (transport) => {
 	});
 
 	it("calls spread over both nodes", async () => {
-		const nodes = await Promise.all(Array.from({ length: 20 }, () => rt().spawnFn(sleep, 5)));
-		expect(new Set(nodes)).toEqual(new Set(["a", "b"]));
+		expect(await occupyThreads(rt(), 2)).toEqual(["a", "b"]);
 	});
 
 	it("calls that wait behind a long one go to the idle node, also those of a task there", async ({

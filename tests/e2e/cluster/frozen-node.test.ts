@@ -4,8 +4,9 @@ import { join } from "node:path";
 import { type NatsServer, startNatsServer } from "@skein/testkit";
 import { createRuntime, type Runtime } from "skein";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
+import { occupyThreads } from "../../support/occupy-threads.js";
 import { type NodeProcess, startNode } from "../../support/start-node.js";
-import { sleep, untilAborted, whereAmI } from "../fixtures/functions.js";
+import { untilAborted, whereAmI } from "../fixtures/functions.js";
 
 const SHORT = { SKEIN_LIMITS_PING_INTERVAL: "200ms", SKEIN_LIMITS_IDLE_TIMEOUT: "1s" };
 
@@ -64,8 +65,7 @@ describe.each(["unix", "tcp", "nats"] as const)("over %s a node that is frozen",
 		expect((await runtime.spawnFn(whereAmI)).node).toBe("b");
 		first!.child.kill("SIGCONT");
 		await untilNames(runtime, "a", "b");
+		expect(await occupyThreads(runtime, 2)).toEqual(["a", "b"]);
 		for (const handle of handles) handle.abort();
-		const placed = await Promise.all(Array.from({ length: 20 }, () => runtime.spawnFn(sleep, 5)));
-		expect(new Set(placed)).toEqual(new Set(["a", "b"]));
 	});
 });

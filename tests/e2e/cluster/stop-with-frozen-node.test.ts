@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, type Runtime } from "skein";
 import { afterAll, afterEach, expect, it } from "vitest";
+import { occupyThreads } from "../../support/occupy-threads.js";
 import { runCommand } from "../../support/run-command.js";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import { sleep } from "../fixtures/functions.js";
@@ -61,5 +62,5 @@ it("a node that is stalled gets no new calls once it has not responded to two pi
 	expect(new Set(places)).toEqual(new Set(["a"]));
 	b.child.kill("SIGCONT");
 	await expect.poll(() => runtime.nodes().find(({ name }) => name === "b")?.busy, { timeout: 30_000 }).toBe(false);
-	expect(new Set(await Promise.all(Array.from({ length: 20 }, () => runtime.spawnFn(sleep, 20))))).toContain("b");
+	expect(await occupyThreads(runtime, 2)).toEqual(["a", "b"]);
 });

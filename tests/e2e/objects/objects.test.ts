@@ -50,9 +50,12 @@ describe.each(["on threads of the program", "over unix", "over tcp"])("a shared 
 		await Promise.all(nodes.map((node) => node.stop()));
 	});
 
-	/** Makes many calls at once, so that every thread gets some. */
-	const onAll = async (model: Shared<Float64Array>): Promise<Seen[]> =>
-		Promise.all(Array.from({ length: 16 }, (_, i): JoinHandle<Seen> => runtime.spawnFn(addUp, model, i)));
+	const names = where === "on threads of the program" ? ["program"] : ["a", "b"];
+	/** Makes many calls at once on each node, so that threads get several. */
+	const onAll = async (model: Shared<Float64Array>): Promise<Seen[]> => {
+		const on = (i: number) => runtime.place().onNode(names[i % names.length]!);
+		return Promise.all(Array.from({ length: 16 }, (_, i): JoinHandle<Seen> => on(i).spawnFn(addUp, model, i)));
+	};
 
 	it("arrives as itself, in shared memory, and once in each thread", async () => {
 		await using model = await runtime.run(() => share(numbers));
@@ -64,7 +67,7 @@ describe.each(["on threads of the program", "over unix", "over tcp"])("a shared 
 			const name = `${node} ${thread}`;
 			threads.set(name, [...(threads.get(name) ?? []), times]);
 		}
-		expect(new Set(all.map(({ node }) => node))).toEqual(new Set(nodes.length === 0 ? ["program"] : ["a", "b"]));
+		expect(new Set(all.map(({ node }) => node))).toEqual(new Set(names));
 		for (const times of threads.values()) expect(times.toSorted((a, b) => a - b)).toEqual(times.map((_, i) => i + 1));
 	});
 
@@ -146,7 +149,9 @@ it("calls prefer the node that has the value while it has a thread free, and go 
 	const places: string[] = [node];
 	for (let i = 0; i < 10; i += 1) places.push((await runtime.spawnFn(addUp, model, i)).node);
 	expect(new Set(places)).toEqual(new Set(["two"]));
-	const burst = await Promise.all(Array.from({ length: 12 }, () => runtime.spawnFn(addUp, model, 1)));
-	expect(new Set(burst.map((seen) => seen.node)).size).toBe(3);
+	const burst = Array.from({ length: 12 }, () => runtime.spawnFn(addUp, model, 1));
+	// This is the scheduler's choice. Calls that wait for a thread may move later.
+	expect(new Set(burst.map((handle) => handle.node))).toEqual(new Set(["one", "two", "three"]));
+	expect((await Promise.all(burst)).map(({ sum }) => sum)).toEqual(burst.map(() => SUM));
 	await Promise.all(nodes.map((one) => one.stop()));
 });

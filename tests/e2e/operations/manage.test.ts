@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { createRuntime, type Runtime } from "skein";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createGate } from "../../support/create-gate.js";
+import { occupyThreads } from "../../support/occupy-threads.js";
 import { type CommandResult, runCommand } from "../../support/run-command.js";
 import { CLI, type NodeProcess, startNode } from "../../support/start-node.js";
 import { add, holdThread, sleep, stoppableUntil, stuckAtFirst, untilAborted, whereAmI } from "../fixtures/functions.js";
@@ -83,7 +84,7 @@ describe("skein label and taint", () => {
 		);
 		await skein("taint", "a", "dedicated=ml:NoSchedule-", "soft-");
 		await until(() => seen("a").taints.length === 0);
-		expect(await where(6)).toEqual(["a", "b"]);
+		expect(await occupyThreads(program, 2)).toEqual(["a", "b"]);
 	});
 
 	it("report invalid arguments, and an unknown node", async () => {
@@ -203,7 +204,7 @@ describe("skein cordon, drain and uncordon", () => {
 		expect((await Promise.all(running)).map(({ node }) => node)).toEqual(["a", "a", "a", "b", "b", "b"]);
 		await skein("uncordon", "b");
 		await until(() => seen("b").taints.length === 0);
-		expect(await where(6)).toEqual(["a", "b"]);
+		expect(await occupyThreads(program, 2)).toEqual(["a", "b"]);
 	});
 
 	it("stop what still runs when its grace is over", async () => {
