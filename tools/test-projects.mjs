@@ -63,7 +63,7 @@ const LONG = [
 	"tests/e2e/operations/dashboard-{at-size,lists,story}.test.ts",
 	"tests/e2e/operations/{node-log,tasks-and-top}.test.ts",
 	"tests/e2e/programs/edit-loop.test.ts",
-	"tests/hosts/{deployment,joining,rolling-change}.test.ts",
+	"tests/hosts/{deployment,joining,partitions,rolling-change}.test.ts",
 	"tests/house/slow/test-command.test.ts",
 	"tests/simulation/{checks,declared-faults,event-hash,planted-mistakes}.test.ts",
 ];

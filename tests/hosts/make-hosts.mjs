@@ -10,8 +10,10 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
  * @typedef {object} Host
  * @property {string} address such as `10.77.0.1`
  * @property {(...command: string[]) => [string, string[]]} command the program and its arguments that run a command on the host
- * @property {(isOn: boolean) => void} plug `false` cuts the host off from those that are plugged in, but not from others that were cut off
+ * @property {(side: number) => void} moveTo afterwards the host reaches only those on this side of a partition: 0, where all begin, 1 or 2
  */
+
+const SIDES = 3;
 
 /** Whether this process may make them. */
 export function canMakeHosts() {
@@ -46,9 +48,9 @@ export function makeHosts(count, name) {
 	};
 	try {
 		ip(`netns add ${center}`);
-		for (const bridge of ["one", "two"]) {
-			ip(`-n ${center} link add ${bridge} type bridge`);
-			ip(`-n ${center} link set ${bridge} up`);
+		for (let side = 0; side < SIDES; side += 1) {
+			ip(`-n ${center} link add side${side} type bridge`);
+			ip(`-n ${center} link set side${side} up`);
 		}
 		for (const number of numbers) {
 			const host = nameOf(number);
@@ -57,7 +59,7 @@ export function makeHosts(count, name) {
 			ip(`-n ${host} link add eth0 type veth peer name port${number} netns ${center}`);
 			ip(`-n ${host} addr add ${addressOf(number)}/24 dev eth0`);
 			ip(`-n ${host} link set eth0 up`);
-			ip(`-n ${center} link set port${number} master one up`);
+			ip(`-n ${center} link set port${number} master side0 up`);
 			if (name === undefined) continue;
 			// `ip netns exec` puts this file in the place of /etc/hosts.
 			mkdirSync(`/etc/netns/${host}`, { recursive: true });
@@ -72,7 +74,7 @@ export function makeHosts(count, name) {
 		hosts: numbers.map((number) => ({
 			address: addressOf(number),
 			command: (...command) => ["ip", ["netns", "exec", nameOf(number), ...command]],
-			plug: (isOn) => ip(`-n ${center} link set port${number} master ${isOn ? "one" : "two"}`),
+			moveTo: (side) => ip(`-n ${center} link set port${number} master side${side}`),
 		})),
 		remove,
 	};

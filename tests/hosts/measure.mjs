@@ -63,9 +63,9 @@ async function measureCut(hosts) {
 	const cut = hosts.slice(-CUT);
 	const names = cut.map((host) => `host-${hosts.indexOf(host) + 1}`);
 	console.log(`the caller reaches ${HOSTS} hosts; ${names.join(", ")} are cut off for 25 s`);
-	for (const host of cut) host.plug(false);
+	for (const host of cut) host.moveTo(1);
 	await wait(25_000);
-	for (const host of cut) host.plug(true);
+	for (const host of cut) host.moveTo(0);
 	await wait(20_000);
 	caller.send("stop");
 	const [result] = await once(caller, "message");

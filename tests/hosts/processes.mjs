@@ -68,14 +68,19 @@ export async function stop(child, signal) {
 	await ended;
 }
 
-/** @param {string[]} args @param {NodeJS.ProcessEnv} env @param {Host | undefined} host */
-function start(args, env, host) {
+/**
+ * Starts Node.js with these arguments.
+ * @param {string[]} args
+ * @param {NodeJS.ProcessEnv} env
+ * @param {Host | undefined} host
+ */
+export function start(args, env, host, cwd = path(".")) {
 	/** @type {[string, string[]]} */
 	const command = host === undefined ? [process.execPath, args] : host.command(process.execPath, ...args);
 	const child = spawn(...command, {
 		env: { ...process.env, ...env },
 		stdio: ["ignore", "inherit", "inherit", "ipc"],
-		cwd: path("."),
+		cwd,
 	});
 	return track(child);
 }
