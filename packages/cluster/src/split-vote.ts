@@ -72,7 +72,11 @@ export class SplitVote {
 		} else if (hasLasted && isClusterNode(this.#self) && this.vote() === "wins") this.#remember(this.#known.side());
 	}
 
-	onStanding(standing: Standing, now: number): void {
+	get standing(): Standing {
+		return this.#standing;
+	}
+
+	changeStanding(standing: Standing, now: number): void {
 		if (standing === "cut-off") {
 			// From now on, a node that ends counts as absent. It may have been counted by another side before.
 			const sides = this.#allSides();
@@ -95,8 +99,9 @@ export class SplitVote {
 		}
 		const lostTo = this.#findLost(here);
 		if (lostTo.length === 0) return "wins";
+		const names = namesOf(here);
 		const isKnownHere = (side: Side): boolean =>
-			namesOf(here).isSubsetOf(namesOf(side.filter(({ status }) => status === "up")));
+			names.isSubsetOf(namesOf(side.filter(({ status }) => status === "up")));
 		return lostTo.every(isKnownHere) ? "loses" : "vetoes";
 	}
 

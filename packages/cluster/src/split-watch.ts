@@ -61,7 +61,6 @@ const INCOMPLETE_RETURN_PERIODS = 2;
 const VOTE_DELAY_SHARE = 0.01;
 
 export class SplitWatch {
-	standing: Standing = "whole";
 	readonly #options: SplitWatchOptions;
 	readonly #begin: number;
 	readonly #known: KnownNodes;
@@ -83,6 +82,10 @@ export class SplitWatch {
 		this.#begin = options.clock.now();
 		this.#known = new KnownNodes(options.self, options.detectionMs, this.#begin);
 		this.#vote = new SplitVote(this.#known, options);
+	}
+
+	get standing(): Standing {
+		return this.#vote.standing;
 	}
 
 	/** This must be called once the node listens. */
@@ -201,23 +204,27 @@ export class SplitWatch {
 
 	/** Sets the standing, and brings the labels and the time of a return up to date. */
 	#become(standing: Standing, cutOff?: SplitLabels[typeof CUT_OFF]): void {
-		const { self, clock, detectionMs, onChange } = this.#options;
-		const now = clock.now();
+		const { self, clock, onChange } = this.#options;
 		const isNew = standing !== this.standing;
-		if (isNew) this.#vote.onStanding(standing, now);
-		this.standing = standing;
+		if (isNew) this.#vote.changeStanding(standing, clock.now());
 		// Only nodes that are cut off need a vote, and each change of a label is sent to all nodes.
 		const isAsked = (): boolean => cutOff === DECIDED || this.#known.here().some(({ labels }) => CUT_OFF in labels);
 		const votes = standing !== "whole" && cutOff !== FOLLOWS && isClusterNode(self) && isAsked();
 		const before = this.#labels[SIDE];
 		this.#labels = { [CUT_OFF]: cutOff, [SIDE]: votes ? this.#vote.vote() : undefined };
-		if (standing === "cut-off") {
-			const since = this.#mayReturn() ? (this.#mayReturnSince ?? now) : undefined;
-			const periods = this.#vote.isComplete ? RETURN_PERIODS : INCOMPLETE_RETURN_PERIODS;
-			this.#mayReturnSince = since;
-			this.#wait(since === undefined ? undefined : Math.max(0, since + periods * detectionMs - now));
-		} else this.#mayReturnSince = undefined;
+		if (standing === "cut-off") this.#scheduleReturn();
+		else this.#mayReturnSince = undefined;
 		if (isNew || this.#labels[SIDE] !== before) onChange(standing, this.#labels);
+	}
+
+	/** Waits for the rest of the time of P2, or cancels that wait if its condition is not met. */
+	#scheduleReturn(): void {
+		const { clock, detectionMs } = this.#options;
+		const now = clock.now();
+		const since = this.#mayReturn() ? (this.#mayReturnSince ?? now) : undefined;
+		const periods = this.#vote.isComplete ? RETURN_PERIODS : INCOMPLETE_RETURN_PERIODS;
+		this.#mayReturnSince = since;
+		this.#wait(since === undefined ? undefined : Math.max(0, since + periods * detectionMs - now));
 	}
 
 	/** The condition of P2. */
