@@ -71,6 +71,8 @@ export type ActorHead =
 	| readonly ["unsaved", session: string]
 	/** Asks whether those actors are idle, so that a program that has finished may stop them. The response is a boolean, or an `IdleMark`. */
 	| readonly ["rests", session: string, takesMark?: boolean]
+	/** Pauses the periodic timers of the session's keyed actors for this many milliseconds. 0 resumes them. Threads of 0.3.0 ignore it. */
+	| readonly ["pause", session: string, duration: number]
 	/** Waits until the actors of the session have handled the messages that they have now. */
 	| readonly ["handled", session: string]
 	/** The node stops soon: the idle actors of the session save their changes, and stay. */
@@ -88,7 +90,10 @@ export type ActorHead =
 			delay?: number,
 	  ];
 
-/** False if the actors are busy. A number changes when a spawned actor has received a message and then sends something. Threads of 0.3.0 respond with true instead. */
+/**
+ * False if the actors are busy. A number changes when a spawned actor has received a message and then sends something. It is NaN, which
+ * equals no mark, if the thread only has calls in flight. Threads of 0.3.0 respond with true instead of a number.
+ */
 export type IdleMark = number | boolean;
 
 export type NewActor = readonly [id: string, mayRestart: boolean, ...args: unknown[]];

@@ -56,6 +56,8 @@ export interface CellOwner {
 	readonly key: number;
 	/** @internal See `HostedSession`. */
 	readonly queuedTells?: Int32Array | undefined;
+	/** @internal True while the periodic timers of its keyed actors have to wait. */
+	readonly areTicksPaused?: boolean;
 	/**
 	 * The actor calls this once, at its end.
 	 * @param end undefined if the instance never started

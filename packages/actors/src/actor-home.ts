@@ -14,7 +14,8 @@ import { actorGone, internString } from "./actor-call.js";
 import { type ActorAddress, type ActorRequest, HomeActor, type StartHints } from "./home-actor.js";
 import { HomeInstances } from "./home-instances.js";
 import type { PlannedMove } from "./planned-moves.js";
-import { type Activity, type ProgramActors, ProgramEnd, waitsForSignal } from "./program-end.js";
+import type { Activity } from "./idle-rounds.js";
+import { type ProgramActors, ProgramEnd, waitsForSignal } from "./program-end.js";
 import { RestartBudget } from "./restart-budget.js";
 import type { SupervisorView } from "./supervisor.js";
 

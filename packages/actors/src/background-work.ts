@@ -17,14 +17,15 @@ export class BackgroundWork {
 	}
 
 	/** @param hasMessages whether a spawned actor has a message or a timer, which may change while the thread is checked */
-	async isPending(hasMessages: () => boolean): Promise<boolean> {
+	async find(hasMessages: () => boolean): Promise<"busy" | "calling" | "idle"> {
 		const found = hasMessages() ? "busy" : await findLoopActivity();
 		const activity = hasMessages() || (found === "held" && this.#jobs?.isBusy) ? "busy" : found;
 		if (found === "held") this.#jobs ??= watchPoolJobs();
 		const now = this.#clock.now();
 		this.#heldSince = activity === "held" ? (this.#heldSince ?? now) : undefined;
 		this.#isOverdue = now - (this.#heldSince ?? now) >= MAX_HELD_MS;
-		return activity !== "idle" && !this.#isOverdue;
+		if (activity !== "held") return activity;
+		return this.#isOverdue ? "idle" : "busy";
 	}
 
 	/** Called when the session ends. The thread may go on to serve other programs. */

@@ -9,7 +9,8 @@ import { HomeSession, Redirect } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
 import { type PlannedMove, PlannedMoves } from "./planned-moves.js";
 import { Predecessors } from "./predecessors.js";
-import { type Activity, endSessions, IdleRounds } from "./program-end.js";
+import { type Activity, IdleRounds } from "./idle-rounds.js";
+import { endSessions } from "./program-end.js";
 import { DRAINED } from "./restart-budget.js";
 import { SpawnPlacements } from "./spawn-placements.js";
 import { ThreadChoice } from "./thread-choice.js";
@@ -39,7 +40,7 @@ const NO_ARGUMENTS = [] as const;
 export class HomeInstances {
 	readonly moves: PlannedMoves = new PlannedMoves();
 	readonly placements: SpawnPlacements;
-	readonly #idleRounds = new IdleRounds<Session>();
+	readonly #idleRounds = new IdleRounds();
 	readonly #options: HomeInstancesOptions;
 	readonly #sessions = new Map<string, Session>();
 	readonly #threads: ThreadChoice;

@@ -88,6 +88,11 @@ export class HomeSession<A> {
 		return response.status === "ok" && ((response.value as IdleMark | undefined) ?? false);
 	}
 
+	async pauseTicks(duration: number): Promise<void> {
+		// If this fails, the thread has ended, and the session reports that.
+		await this.#calls.spawnFn(this.#options.entry.fn as ActorEntry, ["pause", this.id, duration]).outcome();
+	}
+
 	async leave(): Promise<Unsaved | undefined> {
 		return (await this.ask(this.#options.entry.fn, ["leave", this.id])) as Unsaved | undefined;
 	}

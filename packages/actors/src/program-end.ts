@@ -11,8 +11,9 @@
 import { exploreWatch, isExitOnly, KeepAlive, realClock, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { warnOfTellsAtExit } from "@skein/runtime/seam";
-import { describeUnknown, type IdleMark, sumUnsaved, UNKNOWN_UNSAVED, type Unsaved } from "./actor-call.js";
+import { describeUnknown, sumUnsaved, UNKNOWN_UNSAVED, type Unsaved } from "./actor-call.js";
 import type { HostedSessions } from "./host-actor.js";
+import type { Activity } from "./idle-rounds.js";
 
 /** The actors of the program in one thread. */
 export interface EndingSession {
@@ -20,9 +21,6 @@ export interface EndingSession {
 	leave(): Promise<Unsaved | undefined>;
 	countUnsaved(): Promise<Unsaved | undefined>;
 }
-
-/** `busy`: the program has to keep running because of its actors. `unconfirmed`: the next `beforeExit` decides. */
-export type Activity = "busy" | "unconfirmed" | "idle";
 
 export interface ProgramActors {
 	/** True if there are actors that have not ended. */
@@ -83,7 +81,7 @@ export class ProgramEnd {
 			await this.#actors.endAll();
 			this.close();
 		} else if (activity === "unconfirmed") {
-			// Both rounds must fit between two ticks of a keyed actor whose messages a spawned one passes on.
+			// No backoff, because the timers of keyed actors may be paused meanwhile.
 			await wait(realClock, 0);
 		} else {
 			await wait(realClock, this.#delay);
@@ -91,28 +89,6 @@ export class ProgramEnd {
 		}
 		this.#alive.release();
 		this.#isBusy = false;
-	}
-}
-
-/**
- * A thread may pass work to one that has already responded, or start a chain of messages while it is asked. So the actors are idle only if
- * two rounds agree that no spawned actor has passed work on, with a `beforeExit` between them, at which no message was in flight.
- * What keyed actors send does not count, because their timers must not keep a program alive.
- */
-export class IdleRounds<Session extends { findIdleMark(): Promise<IdleMark> }> {
-	/** Those of the last round, if it is unconfirmed. */
-	#marks: Map<Session, IdleMark> | undefined;
-
-	/** Called once for each `beforeExit`. */
-	async ask(sessions: readonly Session[]): Promise<Activity> {
-		const before = this.#marks;
-		this.#marks = undefined;
-		const marks = await Promise.all(sessions.map((session) => session.findIdleMark()));
-		if (marks.includes(false)) return "busy";
-		if (before !== undefined)
-			return sessions.every((session, at) => before.get(session) === marks[at]) ? "idle" : "busy";
-		this.#marks = new Map(sessions.map((session, at) => [session, marks[at]!]));
-		return "unconfirmed";
 	}
 }
 

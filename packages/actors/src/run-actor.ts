@@ -117,6 +117,8 @@ function handleRequest(
 			return runSession(task, head);
 		case "rests":
 			return sessionsOf(task).get(head[1])?.findIdleMark(head[2]);
+		case "pause":
+			return sessionsOf(task).get(head[1])?.pauseTicks(head[2]);
 		case "handled":
 			return awaitMessages(sessionsOf(task).get(head[1]), task);
 		case "save":

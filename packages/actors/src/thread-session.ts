@@ -51,6 +51,7 @@ export class ThreadSession implements CellOwner {
 	#discarded = 0;
 	/** The highest `lastCall` that was noted of a spawned actor. */
 	#lastCall = 0;
+	#pausedUntil: number | undefined;
 
 	constructor(home: string, key: number, task: RunningTask, queuedTells?: SharedArrayBuffer) {
 		this.queuedTells = queuedTells && new Int32Array(queuedTells);
@@ -137,9 +138,18 @@ export class ThreadSession implements CellOwner {
 		// A method that has just returned may have left work in `process.nextTick`, as `server.listen` does.
 		await wait(this.#task.clock, 0);
 		const isBusy = (cell: ActorCell): boolean => identityOf(cell.id) === undefined && (!cell.isIdle || cell.timers > 0);
-		if (await this.#background.isPending(() => this.#cells.values().some(isBusy))) return false;
+		const activity = await this.#background.find(() => this.#cells.values().some(isBusy));
+		if (activity !== "idle") return activity === "calling" && takesMark && Number.NaN;
 		for (const cell of this.#cells) this.#noteCalls(cell);
 		return takesMark ? this.#lastCall : true;
+	}
+
+	pauseTicks(duration: number): void {
+		this.#pausedUntil = duration === 0 ? undefined : this.#task.clock.now() + duration;
+	}
+
+	get areTicksPaused(): boolean {
+		return this.#pausedUntil !== undefined && this.#task.clock.now() < this.#pausedUntil;
 	}
 
 	#noteCalls({ id, lastCall }: ActorCell): void {

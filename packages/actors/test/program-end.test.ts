@@ -1,7 +1,7 @@
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { HostedSessions } from "../src/host-actor.js";
-import { type EndingSession, endSessions, IdleRounds } from "../src/program-end.js";
+import { type EndingSession, endSessions } from "../src/program-end.js";
 
 const never = () => new Promise<never>(() => undefined);
 const session = (parts: Partial<EndingSession>): EndingSession => ({
@@ -57,17 +57,4 @@ it("a request that is cancelled with the runtime does not make the last count un
 	cancel();
 	await left;
 	expect(hosted.discarded).toEqual({ states: 1 });
-});
-
-it.each([
-	["has been idle between two requests", [0, 0], ["unconfirmed", "idle"]],
-	["is of 0.3.0, and idle", [true, true], ["unconfirmed", "idle"]],
-	["is busy", [false, false], ["busy", "busy"]],
-	["has got work since it responded", [7, false], ["unconfirmed", "busy"]],
-	["has sent a message since it responded", [7, 8], ["unconfirmed", "busy"]],
-	["has passed on the last of its messages", [7, 8, 9, 9], ["unconfirmed", "busy", "unconfirmed", "idle"]],
-])("whether a program is idle if one of its threads %s", async (_, marks, expected) => {
-	const sessions = [{ findIdleMark: async () => 3 }, { findIdleMark: async () => marks.shift()! }];
-	const rounds = new IdleRounds();
-	for (const activity of expected) expect(await rounds.ask(sessions)).toBe(activity);
 });

@@ -9,10 +9,10 @@ it("the time limit for a native addon restarts after the actors have had message
 	const clock = createVirtualClock();
 	const work = new BackgroundWork(clock);
 	onTestFinished(() => work.close());
-	const isPending = (hasMessages: boolean): Promise<boolean> => work.isPending(() => hasMessages);
-	expect(await isPending(false)).toBe(true);
+	const find = (hasMessages: boolean): Promise<string> => work.find(() => hasMessages);
+	expect(await find(false)).toBe("busy");
 	await clock.advance(20_000);
-	expect([await isPending(true), await isPending(false)]).toEqual([true, true]);
+	expect([await find(true), await find(false)]).toEqual(["busy", "busy"]);
 	await clock.advance(10_000);
-	expect(await isPending(false)).toBe(false);
+	expect(await find(false)).toBe("idle");
 });

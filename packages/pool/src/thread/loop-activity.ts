@@ -9,9 +9,9 @@ import { globalSlot, platform, realClock, wait } from "@skein/kernel";
 
 /**
  * `busy`: a request is in flight, or there is a server, a timer or the like. `held`: the loop is alive, but perhaps only because of a
- * handle of native code, which may be waiting for a result, or just be open.
+ * handle of native code, which may be waiting for a result, or just be open. `calling`: the thread has calls or tells in flight.
  */
-export type LoopActivity = "busy" | "held" | "idle";
+export type LoopActivity = "busy" | "calling" | "held" | "idle";
 
 interface ReportedHandle {
 	readonly type: string;
@@ -44,14 +44,20 @@ export function watchLoop(hasCalls: () => boolean): void {
 /** Node lists the request of a blob's read for ever, because it keeps that for the next read. */
 const isPassive = (kind: string): boolean => kind === "MessagePort" || kind === "FileHandleReadWrap";
 
-const isBusy = (): boolean => probe.hasCalls!() || !process.getActiveResourcesInfo().every(isPassive);
+/** Undefined if only a probe can tell. */
+function findKnownActivity(): LoopActivity | undefined {
+	if (!process.getActiveResourcesInfo().every(isPassive)) return "busy";
+	return probe.hasCalls!() ? "calling" : undefined;
+}
 
 /** Must not be called from `setImmediate`, which keeps the loop alive until it has returned. */
 export async function findLoopActivity(): Promise<LoopActivity> {
 	// Any other thread is the program's own, which asks only after `beforeExit`, and is kept alive while it asks.
 	if (probe.hasCalls === undefined) return "idle";
-	for (let checks = 1; isBusy(); checks += 1) {
-		if (checks === MAX_CHECKS) return "busy";
+	for (let checks = 1; ; checks += 1) {
+		const known = findKnownActivity();
+		if (known === undefined) break;
+		if (checks === MAX_CHECKS) return known;
 		await wait(realClock, 1);
 	}
 	if (platform.isBun || platform.isDeno) return "idle";
@@ -70,12 +76,12 @@ function probeLoop(): Promise<LoopActivity> {
 			timer.cancel();
 			delete probe.result;
 			// An error rejects the promise, and the ports are restored all the same.
-			resolve(new Promise((found) => found(find())));
+			resolve(new Promise((found) => found(findKnownActivity() ?? find())));
 			for (const port of ports) port.ref();
 			process.off("beforeExit", onIdle);
 			for (const listener of listeners) process.on("beforeExit", listener);
 		};
-		const onIdle = (): void => end(() => (isBusy() ? "busy" : "idle"));
+		const onIdle = (): void => end(() => "idle");
 		const timer = realClock.schedule(PROBE_MS, () => end(explainLiveLoop));
 		process.removeAllListeners("beforeExit").on("beforeExit", onIdle);
 		for (const port of ports) port.unref();
@@ -83,7 +89,6 @@ function probeLoop(): Promise<LoopActivity> {
 }
 
 function explainLiveLoop(): LoopActivity {
-	if (isBusy()) return "busy";
 	// A report blocks this thread until each of its workers has added a part, which one in a system call may never do.
 	if (workers.size > 0) return "held";
 	return reportHandles().some(({ is_active, is_referenced }) => is_active && is_referenced) ? "held" : "busy";

@@ -1,0 +1,69 @@
+/** Work that only the timers of keyed actors cause does not keep a finished program alive, and does not hide the work that the program has started. */
+import { expect, it } from "vitest";
+import { userProject } from "../../support/user-project.js";
+
+const PROGRAM = `
+import { setTimeout as sleep } from "node:timers/promises";
+import { threadId } from "node:worker_threads";
+import { actor, actorOf, actorState, currentActor, distributed, spawnActor, spawnFn, tell } from "skein";
+
+export const forward = distributed((relay, to) => tell(relay).relay(to));
+const ROUTES = {
+	tell: (relay, to) => tell(relay).relay(to),
+	call: (relay, to) => relay.relay(to),
+	task: (relay, to) => spawnFn(forward, relay, to),
+};
+
+export class Peer {
+	seen = 0;
+	thread() { return threadId; }
+	count() { return this.seen; }
+	add() { this.seen += 1; }
+	relay(to) { tell(to).add(); }
+	tick(route, relay, to) { currentActor().every(2, () => ROUTES[route](relay, to)); }
+	async pass(left, [next, ...others]) {
+		if (left === 0) return tell(actorOf(Result, "chain")).finish();
+		if (left % 3 === 0) await sleep(2);
+		// A blocked thread responds only after it has passed the work on.
+		else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 15);
+		tell(next).pass(left - 1, [...others, next]);
+	}
+}
+actor(Peer);
+
+export class Result {
+	isDone = actorState(false);
+	async finish() {
+		await this.isDone.update(() => true);
+		console.log("saved");
+	}
+}
+actor(Result);
+
+const [, , route, steps] = process.argv;
+const [relay, to] = [spawnActor(Peer), actorOf(Peer, "receiver")];
+await actorOf(Peer, "sender").tick(route, relay, to);
+while ((await to.count()) < 50);
+if (steps !== undefined) {
+	let other;
+	do other = spawnActor(Peer);
+	while ((await other.thread()) === (await relay.thread()));
+	tell(relay).pass(Number(steps), [other, relay]);
+}
+`;
+
+async function run(...args: string[]): Promise<unknown> {
+	using project = userProject({ "app.js": PROGRAM }, 2);
+	const { code, stdout, stderr } = await project.node("--import", "skein/register", "app.js", ...args);
+	return { code, stdout, stderr };
+}
+
+const ROUTES = ["tell", "call", "task"];
+
+it.each(ROUTES)("a program ends although a keyed actor's fast ticks reach a spawned relay by a %s", async (route) => {
+	expect(await run(route)).toEqual({ code: 0, stdout: "", stderr: "" });
+});
+
+it.each(ROUTES)("a chain of tells is finished beside the ticks that a keyed actor sends by a %s", async (route) => {
+	expect(await run(route, "100")).toEqual({ code: 0, stdout: "saved\n", stderr: "" });
+});
