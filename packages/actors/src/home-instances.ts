@@ -7,9 +7,9 @@ import { type ActorEnd, type ActorExit, FIRST_MESSAGES_MS, learnClass } from "./
 import type { ActorAddress, HomeActor, StartHints } from "./home-actor.js";
 import { HomeSession, Redirect } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
+import { type Activity, IdleRounds } from "./idle-rounds.js";
 import { type PlannedMove, PlannedMoves } from "./planned-moves.js";
 import { Predecessors } from "./predecessors.js";
-import { type Activity, IdleRounds } from "./idle-rounds.js";
 import { endSessions } from "./program-end.js";
 import { DRAINED } from "./restart-budget.js";
 import { SpawnPlacements } from "./spawn-placements.js";
