@@ -34,9 +34,9 @@ export class MemberWatch {
 	readonly #options: MemberWatchOptions;
 	/** True if the last change of the members included a join. */
 	#hasGrown = false;
-	#renewal: Timer | undefined;
-	/** No event reports a node that others reach, and that this one has never reached. */
-	#poll: Timer | undefined;
+	/** True while a lost or unreached node may be running the same actors. */
+	#isRenewing = false;
+	#timer: Timer | undefined;
 	#firstActivationAt: number | undefined;
 
 	constructor(runtime: Runtime, options: MemberWatchOptions) {
@@ -50,9 +50,9 @@ export class MemberWatch {
 		if (this.#firstActivationAt === undefined) {
 			this.#firstActivationAt = home.clock.now();
 			// No event reports that a seed does not respond.
-			if (this.#renewal === undefined) this.#renewRevalidation();
+			if (!this.#isRenewing) this.#renewRevalidation();
 		}
-		if (this.#renewal !== undefined && (partition.mayBeSplit || this.#hasStartedAlone))
+		if (this.#isRenewing && (partition.mayBeSplit || this.#hasStartedAlone))
 			revalidate(2 * RENEW_INTERVAL_MS, id);
 		else if (changes !== this.changes) revalidate(REVALIDATE_AFTER_JOIN_MS, id);
 	}
@@ -64,7 +64,7 @@ export class MemberWatch {
 		for await (const { kind } of runtime.events()) {
 			const { changes } = this;
 			if (kind !== "replaced" && kind !== "moved") members = this.#compare(members);
-			if (this.#renewal === undefined || changes !== this.changes) this.#renewRevalidation();
+			if (!this.#isRenewing || changes !== this.changes) this.#renewRevalidation();
 			if (partition.isCutOff) this.#endAll();
 			if (kind === "suspected" || kind === "replaced" || kind === "moved") continue;
 			// A suspicion also changes the standing of this node. If it is refuted, the directory need not have been rebuilt.
@@ -73,8 +73,7 @@ export class MemberWatch {
 			if (kind !== "changed" || (changes !== this.changes && !isSuspicion)) onChange();
 			else onNodeChange();
 		}
-		this.#renewal?.cancel();
-		this.#poll?.cancel();
+		this.#timer?.cancel();
 	}
 
 	/**
@@ -83,15 +82,12 @@ export class MemberWatch {
 	 */
 	#renewRevalidation(): void {
 		const { home, nodes, partition, revalidate } = this.#options;
-		const again = (): Timer => home.clock.schedule(RENEW_INTERVAL_MS, () => this.#renewRevalidation());
-		this.#renewal?.cancel();
-		this.#poll?.cancel();
-		this.#renewal = undefined;
-		if (!partition.mayBeSplit && !this.#hasUnreachedSeed) {
-			if (this.#firstActivationAt !== undefined && nodes.members().length > 1) this.#poll = again();
-			return;
-		}
-		this.#renewal = again();
+		this.#timer?.cancel();
+		this.#isRenewing = partition.mayBeSplit || this.#hasUnreachedSeed;
+		// No event reports a node that others reach, and that this one has never reached.
+		if (this.#isRenewing || (this.#firstActivationAt !== undefined && nodes.members().length > 1))
+			this.#timer = home.clock.schedule(RENEW_INTERVAL_MS, () => this.#renewRevalidation());
+		if (!this.#isRenewing) return;
 		revalidate((partition.mayBeSplit && !this.#hasGrown) || this.#hasStartedAlone ? 2 * RENEW_INTERVAL_MS : 0);
 	}
 
