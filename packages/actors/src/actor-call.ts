@@ -71,7 +71,7 @@ export type ActorHead =
 	| readonly ["unsaved", session: string]
 	/** Asks whether those actors are idle, so that a program that has finished may stop them. The response is a boolean, or an `IdleMark`. */
 	| readonly ["rests", session: string, takesMark?: boolean]
-	/** Pauses the periodic timers of the session's keyed actors for this many milliseconds. 0 resumes them. Threads of 0.3.0 ignore it. */
+	/** Runs the held ticks of the session's keyed actors, and holds further ones for this many milliseconds. Threads of 0.3.0 ignore it. */
 	| readonly ["pause", session: string, duration: number]
 	/** Waits until the actors of the session have handled the messages that they have now. */
 	| readonly ["handled", session: string]
@@ -91,10 +91,12 @@ export type ActorHead =
 	  ];
 
 /**
- * False if the actors are busy. A number changes when a spawned actor has received a message and then sends something. It is NaN, which
- * equals no mark, if the thread only has calls in flight. Threads of 0.3.0 respond with true instead of a number.
+ * False if the actors are busy. A number changes when a spawned actor has received a message and then sends something.
+ * Threads of 0.3.0 respond with true instead of a number.
  */
 export type IdleMark = number | boolean;
+/** The mark of a thread that only has calls in flight. It equals no mark, not even itself. */
+export const UNSETTLED: IdleMark = Number.NaN;
 
 export type NewActor = readonly [id: string, mayRestart: boolean, ...args: unknown[]];
 

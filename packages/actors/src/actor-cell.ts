@@ -27,6 +27,7 @@ import { classLimits } from "./message-limits.js";
 import { replaceOrWarn } from "./overdue-message.js";
 import { fenceSender } from "./sender-fences.js";
 import { isExempted } from "./store-waits.js";
+import type { TickPause } from "./tick-pause.js";
 import { type ActorMethod, type PendingActivation, Turn } from "./turn.js";
 
 export type { ActorMethod };
@@ -56,8 +57,8 @@ export interface CellOwner {
 	readonly key: number;
 	/** @internal See `HostedSession`. */
 	readonly queuedTells?: Int32Array | undefined;
-	/** @internal True while the periodic timers of its keyed actors have to wait. */
-	readonly areTicksPaused?: boolean;
+	/** @internal */
+	readonly tickPause?: TickPause;
 	/**
 	 * The actor calls this once, at its end.
 	 * @param end undefined if the instance never started

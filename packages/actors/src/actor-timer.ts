@@ -4,7 +4,7 @@
  * T1  a tick is a message: it waits for the one that runs, and the next one is counted from its end.
  * T2  an error is printed where the actor lives, and the timer continues.
  * T3  the timer ends with the instance that started it.
- * T4  a periodic timer of a keyed actor waits while a finished program checks whether only such timers keep it running (`idle-rounds.ts`).
+ * T4  a finished program may delay the periodic ticks of a keyed actor that has sent messages (`idle-rounds.ts`).
  */
 import { type Clock, errorMessage, type Timer } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
@@ -21,9 +21,6 @@ export interface TimerOptions {
 	readonly repeats: boolean;
 	readonly run: () => unknown;
 }
-
-/** How often a paused timer checks whether it may tick. */
-const PAUSE_POLL_MS = 10;
 
 /** A timer of an actor, created by `currentActor().every()` or `after()`. It ends with the actor's instance. */
 export class ActorTimer implements Disposable {
@@ -60,15 +57,20 @@ export class ActorTimer implements Disposable {
 		this.cancel();
 	}
 
-	#wait(delay = this.#options.delay): void {
+	#wait(): void {
+		this.#timer = this.#clock.schedule(this.#options.delay, () => this.#onDue());
+	}
+
+	#onDue(): void {
 		const { cell, repeats } = this.#options;
-		this.#timer = this.#clock.schedule(delay, () => {
-			if (repeats && cell.stay.areTicksPaused && identityOf(cell.id) !== undefined) this.#wait(PAUSE_POLL_MS);
-			else void this.#tick();
-		});
+		const { tickPause } = cell.stay;
+		if (tickPause?.isOn === true && repeats && cell.lastCall > 0 && identityOf(cell.id) !== undefined)
+			tickPause.hold(() => void this.#tick());
+		else void this.#tick();
 	}
 
 	async #tick(): Promise<void> {
+		if (this.#isOver) return;
 		const { cell, repeats, run } = this.#options;
 		const task = this.#options.task.successor();
 		try {

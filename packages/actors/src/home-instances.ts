@@ -162,6 +162,10 @@ export class HomeInstances {
 		return this.#idleRounds.ask([...this.#sessions.values()]);
 	}
 
+	get mayHoldTicks(): boolean {
+		return this.#idleRounds.mayHoldTicks;
+	}
+
 	findSession(id: string): Session | undefined {
 		return [...this.#sessions.values()].find((session) => session.id === id);
 	}

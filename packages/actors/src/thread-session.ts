@@ -11,6 +11,7 @@ import {
 	type LeaveMode,
 	MAX_CONCURRENT_MOVES,
 	type SentExit,
+	UNSETTLED,
 	type Unsaved,
 	type VacateResult,
 } from "./actor-call.js";
@@ -26,6 +27,7 @@ import { findTellsLeft, reportSentTells } from "./identity/sent-tells.js";
 import { ARRIVAL_TIMEOUT_MS } from "./identity/tell-reports.js";
 import { BatchedStarts } from "./make-batches.js";
 import { flushTells } from "./pending-tells.js";
+import { TickPause } from "./tick-pause.js";
 
 export class ThreadSession implements CellOwner {
 	readonly home: string;
@@ -38,6 +40,7 @@ export class ThreadSession implements CellOwner {
 	readonly #all: Map<string, ActorCell>;
 	readonly #cells = new Set<ActorCell>();
 	readonly #task: RunningTask;
+	readonly tickPause: TickPause;
 	readonly #background: BackgroundWork;
 	#exits: SentExit[] = [];
 	#wake: () => void = () => undefined;
@@ -51,7 +54,6 @@ export class ThreadSession implements CellOwner {
 	#discarded = 0;
 	/** The highest `lastCall` that was noted of a spawned actor. */
 	#lastCall = 0;
-	#pausedUntil: number | undefined;
 
 	constructor(home: string, key: number, task: RunningTask, queuedTells?: SharedArrayBuffer) {
 		this.queuedTells = queuedTells && new Int32Array(queuedTells);
@@ -60,6 +62,7 @@ export class ThreadSession implements CellOwner {
 		this.#all = cellsOn(task);
 		this.#task = task;
 		this.#background = new BackgroundWork(task.clock);
+		this.tickPause = new TickPause(task.clock);
 	}
 
 	add(cell: ActorCell): void {
@@ -139,17 +142,10 @@ export class ThreadSession implements CellOwner {
 		await wait(this.#task.clock, 0);
 		const isBusy = (cell: ActorCell): boolean => identityOf(cell.id) === undefined && (!cell.isIdle || cell.timers > 0);
 		const activity = await this.#background.find(() => this.#cells.values().some(isBusy));
-		if (activity !== "idle") return activity === "calling" && takesMark && Number.NaN;
+		if (activity === "calling" && takesMark) return UNSETTLED;
+		if (activity !== "idle") return false;
 		for (const cell of this.#cells) this.#noteCalls(cell);
 		return takesMark ? this.#lastCall : true;
-	}
-
-	pauseTicks(duration: number): void {
-		this.#pausedUntil = duration === 0 ? undefined : this.#task.clock.now() + duration;
-	}
-
-	get areTicksPaused(): boolean {
-		return this.#pausedUntil !== undefined && this.#task.clock.now() < this.#pausedUntil;
 	}
 
 	#noteCalls({ id, lastCall }: ActorCell): void {

@@ -2,7 +2,7 @@
 import type { RunningTask } from "@skein/runtime/seam";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
-import { ActorCell } from "../src/actor-cell.js";
+import { ActorCell, ActorTurn } from "../src/actor-cell.js";
 import { ActorTimer } from "../src/actor-timer.js";
 import { ThreadSession } from "../src/thread-session.js";
 
@@ -16,7 +16,7 @@ vi.mock("../src/message-limits.js", () => ({ classLimits: () => ({ timeout: 0 })
 const [KEYED, SPAWNED] = ["Cart\nann", "a/1"];
 
 /** Starts a timer of 20 ms in a session that is paused for 100 ms. */
-function startPaused(id: string, repeats: boolean) {
+function startPaused(id: string, repeats = true, hasSent = true) {
 	const clock = createVirtualClock();
 	const start = clock.now();
 	const ticks: number[] = [];
@@ -24,31 +24,35 @@ function startPaused(id: string, repeats: boolean) {
 	const task = { clock, node: "a", successor } as unknown as RunningTask;
 	const stay = new ThreadSession("a", 0, task);
 	const cell = new ActorCell({ id, name: "Cart", node: "a", generation: 1, of: class {}, stay });
+	if (hasSent) new ActorTurn(cell, task).onCall();
 	const timer = new ActorTimer({ cell, task, delay: 20, repeats, run: () => undefined });
-	stay.pauseTicks(100);
+	stay.tickPause.restart(100);
 	return { clock, ticks, stay, timer };
 }
 
 it.each([
-	["delays the periodic timer of a keyed actor until it expires", KEYED, true, 100],
-	["does not delay a single timer of a keyed actor", KEYED, false, 20],
-	["does not delay the periodic timer of a spawned actor", SPAWNED, true, 20],
-])("a pause %s", async (_, id, repeats, first) => {
-	const { clock, ticks } = startPaused(id, repeats);
+	["delays the periodic timer of a keyed actor until it expires", KEYED, true, true, 100],
+	["does not delay an actor that has sent nothing", KEYED, true, false, 20],
+	["does not delay a single timer of a keyed actor", KEYED, false, true, 20],
+	["does not delay the periodic timer of a spawned actor", SPAWNED, true, true, 20],
+])("a pause %s", async (_, id, repeats, hasSent, first) => {
+	const { clock, ticks } = startPaused(id, repeats, hasSent);
 	await clock.advance(110);
 	expect(ticks[0]).toBe(first);
 });
 
-it("a tick that is due follows within 10 ms when the timers resume", async () => {
-	const { clock, ticks, stay } = startPaused(KEYED, true);
+it.each([
+	["ends", 0],
+	["starts again", 100],
+])("a held tick runs at once when the pause %s", async (_, duration) => {
+	const { clock, ticks, stay } = startPaused(KEYED);
 	await clock.advance(45);
-	stay.pauseTicks(0);
-	await clock.advance(10);
-	expect(ticks).toEqual([50]);
+	stay.tickPause.restart(duration);
+	expect([ticks, stay.tickPause.isOn]).toEqual([[45], duration > 0]);
 });
 
 it("a timer that is cancelled during a pause never ticks", async () => {
-	const { clock, ticks, timer } = startPaused(KEYED, true);
+	const { clock, ticks, timer } = startPaused(KEYED);
 	await clock.advance(45);
 	timer.cancel();
 	await clock.advance(200);

@@ -1,35 +1,49 @@
+import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
-import type { IdleMark } from "../src/actor-call.js";
+import { type IdleMark, UNSETTLED } from "../src/actor-call.js";
 import { IdleRounds } from "../src/idle-rounds.js";
 
-/** Returns the result of each round, and when the second of two threads was told to pause or resume its ticks. */
-async function askUntilEnd(marks: IdleMark[]): Promise<string> {
+/** Each round takes 100 ms. Returns their results, and when the second of two threads was told to pause or resume its ticks. */
+async function askAll(marks: readonly IdleMark[]): Promise<string> {
+	const clock = createVirtualClock();
+	const rounds = new IdleRounds(clock);
 	const events: string[] = [];
+	const left = [...marks];
 	const sessions = [
 		{ findIdleMark: async () => 3, pauseTicks: async () => undefined },
 		{
-			findIdleMark: async () => marks.shift()!,
+			findIdleMark: async () => left.shift()!,
 			pauseTicks: async (duration: number) => void events.push(duration === 0 ? "resume" : "pause"),
 		},
 	];
-	const rounds = new IdleRounds();
-	while (marks.length > 0) events.push(await rounds.ask(sessions));
+	while (left.length > 0) {
+		await clock.advance(100);
+		events.push(await rounds.ask(sessions));
+	}
 	return events.join(" ");
 }
 
-const PAUSED = "unconfirmed pause unconfirmed";
+/** Two rounds, after which the held ticks run and a pause begins. */
+const PAUSE = "unconfirmed pause unconfirmed";
 
 it.each<[string, IdleMark[], string]>([
 	["has been idle between two requests", [0, 0], "unconfirmed idle"],
 	["is of 0.3.0, and idle", [true, true], "unconfirmed idle"],
 	["is busy", [false, false], "busy busy"],
 	["has got work since it responded", [7, false], "unconfirmed busy"],
-	["has sent a message since it responded", [7, 8], PAUSED],
-	["has calls in flight", [Number.NaN, Number.NaN], PAUSED],
-	["sends nothing during the pause", [7, 8, 9, 9], `${PAUSED} unconfirmed idle`],
-	["still sends during the pause", [7, 8, 9, 10], `${PAUSED} unconfirmed resume busy`],
-	["gets work during the pause", [7, 8, false, false], `${PAUSED} resume busy busy`],
-	["falls silent in a later pause", [7, 8, false, 9, 10, 11, 11], `${PAUSED} resume busy ${PAUSED} unconfirmed idle`],
+	["has sent a message since it responded", [7, 8], PAUSE],
+	["has calls in flight", [UNSETTLED, UNSETTLED], PAUSE],
+	["still sends during the pause", [7, 8, 9, 10], `${PAUSE} unconfirmed resume busy`],
+	["gets work during the pause", [7, 8, false, false], `${PAUSE} resume busy busy`],
+	["sends nothing during the pause", [7, 8, 9, 9, 10, 10], `${PAUSE} ${PAUSE} unconfirmed idle`],
+	["is busy with the last ticks", [7, 8, 9, 9, false, 10, 10], `${PAUSE} ${PAUSE} unconfirmed unconfirmed idle`],
+	["stays busy after them", [7, 8, 9, 9, false, false, false], `${PAUSE} ${PAUSE} unconfirmed unconfirmed resume busy`],
 ])("whether a program is idle if one of its threads %s", async (_, marks, expected) => {
-	expect(await askUntilEnd(marks)).toBe(expected);
+	expect(await askAll(marks)).toBe(expected);
+});
+
+it("the ticks run ten times as long as they were paused before they pause again", async () => {
+	const sending = Array.from({ length: 10 }, (_, at) => 9 + at);
+	const running = "unconfirmed busy ".repeat(4);
+	expect(await askAll([7, 8, false, ...sending])).toBe(`${PAUSE} resume busy ${running}${PAUSE}`);
 });

@@ -67,3 +67,52 @@ it.each(ROUTES)("a program ends although a keyed actor's fast ticks reach a spaw
 it.each(ROUTES)("a chain of tells is finished beside the ticks that a keyed actor sends by a %s", async (route) => {
 	expect(await run(route, "100")).toEqual({ code: 0, stdout: "saved\n", stderr: "" });
 });
+
+const PIPELINE = `
+import { threadId } from "node:worker_threads";
+import { actor, actorOf, currentActor, spawnActor, tell } from "skein";
+
+export class Progress {
+	done = 0;
+	flushed = 0;
+	thread() { return threadId; }
+	add() { this.done += 1; }
+	async start(stage) {
+		// Only the ticks of an actor that has sent something pause.
+		await stage.thread();
+		currentActor().every(5, () => { this.flushed = this.done; });
+	}
+	[Symbol.dispose]() { console.log(this.flushed); }
+}
+actor(Progress);
+
+export class Stage {
+	thread() { return threadId; }
+	async run(left, progress, next) {
+		await progress.add();
+		Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 120);
+		if (left > 1) tell(next).run(left - 1, progress, currentActor().ref);
+	}
+}
+actor(Stage);
+
+const progress = actorOf(Progress, "job");
+const byThread = new Map([[await progress.thread(), progress]]);
+while (byThread.size < 3) {
+	const stage = spawnActor(Stage);
+	byThread.getOrInsert(await stage.thread(), stage);
+}
+const [, first, second] = byThread.values();
+await progress.start(first);
+tell(first).run(Number(process.argv[2]), progress, second);
+`;
+
+// The number decides in which round the last stage runs.
+it.each(["3", "4", "5"])(
+	"a tick that is due during the last of %s blocking stages runs before the end",
+	async (stages) => {
+		using project = userProject({ "app.js": PIPELINE }, 3);
+		const { code, stdout, stderr } = await project.node("--import", "skein/register", "app.js", stages);
+		expect({ code, stdout, stderr }).toEqual({ code: 0, stdout: `${stages}\n`, stderr: "" });
+	},
+);

@@ -52,8 +52,7 @@ export class MemberWatch {
 			// No event reports that a seed does not respond.
 			if (!this.#isRenewing) this.#renewRevalidation();
 		}
-		if (this.#isRenewing && (partition.mayBeSplit || this.#hasStartedAlone))
-			revalidate(2 * RENEW_INTERVAL_MS, id);
+		if (this.#isRenewing && (partition.mayBeSplit || this.#hasStartedAlone)) revalidate(2 * RENEW_INTERVAL_MS, id);
 		else if (changes !== this.changes) revalidate(REVALIDATE_AFTER_JOIN_MS, id);
 	}
 
