@@ -1,60 +1,58 @@
-// Tests which timers a finished program can pause, and for how long.
 import type { RunningTask } from "@skein/runtime/seam";
 import { createVirtualClock } from "@skein/testkit";
-import { expect, it, vi } from "vitest";
-import { ActorCell, ActorTurn } from "../src/actor-cell.js";
+import { expect, it } from "vitest";
+import { actor } from "../src/actor.js";
+import { ActorCell } from "../src/actor-cell.js";
 import { ActorTimer } from "../src/actor-timer.js";
-import { ThreadSession } from "../src/thread-session.js";
 
-// These register functions whose ids the installed package has taken.
-vi.mock("../src/identity/sent-tells.js", () => ({}));
-vi.mock("../src/identity/move-out.js", () => ({}));
-vi.mock("../src/pending-tells.js", () => ({}));
-vi.mock("../src/describe-cells.js", () => ({ cellsOn: () => new Map() }));
-vi.mock("../src/message-limits.js", () => ({ classLimits: () => ({ timeout: 0 }) }));
+const DAY = 24 * 3_600_000;
+class Room {}
+actor(Room, { id: "test/Room", module: import.meta.url });
 
-const [KEYED, SPAWNED] = ["Cart\nann", "a/1"];
-
-/** Starts a timer of 20 ms in a session that is paused for 100 ms. */
-function startPaused(id: string, repeats = true, hasSent = true) {
+function createActor() {
 	const clock = createVirtualClock();
-	const start = clock.now();
+	const cell = new ActorCell({
+		id: "1",
+		name: "Room",
+		node: "a",
+		generation: 1,
+		of: Room,
+		stay: { home: "a", key: 0, ended: () => undefined },
+	});
+	const task = { clock, aborted: false, enter: (body: () => unknown) => body(), successor: () => task };
 	const ticks: number[] = [];
-	const successor = () => ({ enter: () => void ticks.push(clock.now() - start) });
-	const task = { clock, node: "a", successor } as unknown as RunningTask;
-	const stay = new ThreadSession("a", 0, task);
-	const cell = new ActorCell({ id, name: "Cart", node: "a", generation: 1, of: class {}, stay });
-	if (hasSent) new ActorTurn(cell, task).onCall();
-	const timer = new ActorTimer({ cell, task, delay: 20, repeats, run: () => undefined });
-	stay.tickPause.restart(100);
-	return { clock, ticks, stay, timer };
+	const start = (delay: number, repeats = false) =>
+		new ActorTimer({
+			cell,
+			task: task as unknown as RunningTask,
+			delay,
+			repeats,
+			run: () => void ticks.push(clock.now()),
+		});
+	return { cell, clock, start, ticks };
 }
 
-it.each([
-	["delays the periodic timer of a keyed actor until it expires", KEYED, true, true, 100],
-	["does not delay an actor that has sent nothing", KEYED, true, false, 20],
-	["does not delay a single timer of a keyed actor", KEYED, false, true, 20],
-	["does not delay the periodic timer of a spawned actor", SPAWNED, true, true, 20],
-])("a pause %s", async (_, id, repeats, hasSent, first) => {
-	const { clock, ticks } = startPaused(id, repeats, hasSent);
-	await clock.advance(110);
-	expect(ticks[0]).toBe(first);
-});
-
-it.each([
-	["ends", 0],
-	["starts again", 100],
-])("a held tick runs at once when the pause %s", async (_, duration) => {
-	const { clock, ticks, stay } = startPaused(KEYED);
-	await clock.advance(45);
-	stay.tickPause.restart(duration);
-	expect([ticks, stay.tickPause.isOn]).toEqual([[45], duration > 0]);
-});
-
-it("a timer that is cancelled during a pause never ticks", async () => {
-	const { clock, ticks, timer } = startPaused(KEYED);
-	await clock.advance(45);
-	timer.cancel();
-	await clock.advance(200);
+it("waits longer than one timer of Node can", () => {
+	const { clock, start, ticks } = createActor();
+	start(60 * DAY);
+	clock.advance(60 * DAY - 1);
 	expect(ticks).toEqual([]);
+	clock.advance(1);
+	expect(ticks).toEqual([60 * DAY]);
+});
+
+it("does not fire when it was cancelled, or when the actor has ended", () => {
+	const { cell, clock, start, ticks } = createActor();
+	start(1_000).cancel();
+	start(2_000, true);
+	cell.end({ reason: "killed" });
+	clock.advance(10_000);
+	expect(ticks).toEqual([]);
+});
+
+it("does not start when the actor has ended already", () => {
+	const { cell, start } = createActor();
+	cell.end({ reason: "killed" });
+	start(1_000, true);
+	expect(cell.timers).toBe(0);
 });
