@@ -24,7 +24,7 @@ import { refusalBy } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
 import type { IdleWatch } from "./identity/idle-watch.js";
 import { classLimits } from "./message-limits.js";
-import { replaceOrWarn } from "./overdue-message.js";
+import { type Replacement, replaceOrWarn } from "./overdue-message.js";
 import { fenceSender } from "./sender-fences.js";
 import { isExempted } from "./store-waits.js";
 import type { TickPause } from "./tick-pause.js";
@@ -67,12 +67,7 @@ export interface CellOwner {
 	ended(cell: ActorCell, end: ActorEnd | undefined, next?: NextCell): void;
 }
 
-export interface NextCell {
-	/** The messages wait there until the home has created the instance. */
-	readonly cell: ActorCell;
-	/** Why the actor is restarted, as a human-readable message. */
-	readonly why: string;
-}
+export type NextCell = Replacement<ActorCell>;
 
 export class ActorCell {
 	readonly id: string;
@@ -194,6 +189,7 @@ export class ActorCell {
 	 * @param beforeDispose runs after the last message, and must not reject
 	 */
 	stop(drain: boolean, task: RunningTask, beforeDispose?: () => Promise<void>): Promise<void> {
+		this.stay.tickPause?.release(this);
 		if (!drain) this.#mailbox?.refuse(({ turn }) => this.#refusal(undefined, turn));
 		this.#stopping ??= this.outcome !== undefined ? Promise.resolve() : this.#stop(task.successor(), beforeDispose);
 		return this.#stopping;

@@ -65,7 +65,7 @@ export class ActorTimer implements Disposable {
 		const { cell, repeats } = this.#options;
 		const { tickPause } = cell.stay;
 		if (tickPause?.isOn === true && repeats && cell.lastCall > 0 && identityOf(cell.id) !== undefined)
-			tickPause.hold(() => void this.#tick());
+			tickPause.hold(cell, () => void this.#tick());
 		else void this.#tick();
 	}
 

@@ -162,8 +162,8 @@ export class HomeInstances {
 		return this.#idleRounds.ask([...this.#sessions.values()]);
 	}
 
-	get mayHoldTicks(): boolean {
-		return this.#idleRounds.mayHoldTicks;
+	get owesTicks(): boolean {
+		return this.#idleRounds.owesTicks;
 	}
 
 	findSession(id: string): Session | undefined {

@@ -6,7 +6,8 @@
  * I2  what keyed actors send does not count, because their timers must not keep a program alive.
  * I3  spawned actors may pass on the ticks of those timers so often that two rounds never agree. So if two rounds differ although neither
  *     has found a busy thread, the ticks pause for the next two. They resume as soon as these find work.
- * I4  the work may have been the program's own, and a held tick may save its result. So each held tick runs, and two more rounds follow.
+ * I4  the program's own work may have ended during the pause, and ticks may have to save its result. So after a pause they run for at least
+ *     as long. The program ends during a pause only if an earlier one has already found it idle.
  */
 import { type Clock, realClock } from "@skein/kernel";
 import type { IdleMark } from "./actor-call.js";
@@ -16,49 +17,54 @@ export type Activity = "busy" | "unconfirmed" | "idle";
 
 export interface PolledSession {
 	findIdleMark(): Promise<IdleMark>;
-	/** Runs the ticks that are held, and holds further ones for this many milliseconds. */
+	/** @param duration in milliseconds. 0 resumes them */
 	pauseTicks(duration: number): Promise<void>;
 }
 
 /** A pause ends by itself, because a blocked thread or a long chain of messages may delay the next round. */
 const MAX_PAUSE_MS = 250;
-/** After a pause, the ticks run this many times as long before the next one. */
+/** After a pause that has found work, the ticks run this many times as long before the next one. */
 const BACKOFF_FACTOR = 10;
 
 export class IdleRounds {
 	readonly #clock: Clock;
 	/** Those of the last round, if it is unconfirmed. */
 	#marks: Map<PolledSession, IdleMark> | undefined;
-	/** `isLast` is true once the held ticks have run (I4). */
-	#pause: { readonly since: number; readonly isLast: boolean } | undefined;
+	#pausedAt: number | undefined;
+	#catchUpUntil = 0;
 	#nextPauseAt = 0;
+	/** True once a pause has shown that only ticks keep the actors working. */
+	#wasIdle = false;
 
 	constructor(clock: Clock = realClock) {
 		this.#clock = clock;
 	}
 
-	/** True if the program must not end without a further round. */
-	get mayHoldTicks(): boolean {
-		return this.#pause !== undefined;
+	/** True while ticks are paused or catch up. The program must not end then, even if its last spawned actor has. */
+	get owesTicks(): boolean {
+		return this.#pausedAt !== undefined || this.#clock.now() < this.#catchUpUntil;
 	}
 
 	/** Called once for each `beforeExit`. */
 	async ask(sessions: readonly PolledSession[]): Promise<Activity> {
+		if (this.#clock.now() < this.#catchUpUntil) return "busy";
 		const found = await this.#compareMarks(sessions);
-		if (found === "unconfirmed") return found;
 		const now = this.#clock.now();
-		if (this.#pause === undefined) {
+		if (this.#pausedAt === undefined) {
 			if (found !== "changed") return found;
-			return now < this.#nextPauseAt ? "busy" : this.#startPause(sessions, false);
+			if (now < this.#nextPauseAt) return "busy";
+			this.#pausedAt = now;
+			await Promise.all(sessions.map((session) => session.pauseTicks(MAX_PAUSE_MS)));
+			return "unconfirmed";
 		}
-		const { since, isLast } = this.#pause;
-		if (found === "idle") return isLast ? found : this.#startPause(sessions, true);
-		const paused = Math.min(now - since, MAX_PAUSE_MS);
-		// Only the last ticks can have caused this work.
-		if (isLast && paused < MAX_PAUSE_MS) return "unconfirmed";
-		this.#pause = undefined;
-		this.#nextPauseAt = now + BACKOFF_FACTOR * paused;
+		if (found === "unconfirmed" || (found === "idle" && this.#wasIdle)) return found;
 		await Promise.all(sessions.map((session) => session.pauseTicks(0)));
+		const resumedAt = this.#clock.now();
+		const paused = Math.min(resumedAt - this.#pausedAt, MAX_PAUSE_MS);
+		this.#pausedAt = undefined;
+		this.#catchUpUntil = resumedAt + paused;
+		if (found === "idle") this.#wasIdle = true;
+		else this.#nextPauseAt = resumedAt + BACKOFF_FACTOR * paused;
 		return "busy";
 	}
 
@@ -70,12 +76,6 @@ export class IdleRounds {
 		if (before !== undefined)
 			return sessions.every((session, at) => before.get(session) === marks[at]) ? "idle" : "changed";
 		this.#marks = new Map(sessions.map((session, at) => [session, marks[at]!]));
-		return "unconfirmed";
-	}
-
-	async #startPause(sessions: readonly PolledSession[], isLast: boolean): Promise<Activity> {
-		this.#pause = { since: this.#clock.now(), isLast };
-		await Promise.all(sessions.map((session) => session.pauseTicks(MAX_PAUSE_MS)));
 		return "unconfirmed";
 	}
 }

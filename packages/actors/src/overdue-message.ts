@@ -6,6 +6,13 @@ import type { ActorEnd } from "./actor-call.js";
 import { describeActor, warnOfDelay } from "./cell-errors.js";
 import { classLimits } from "./message-limits.js";
 
+export interface Replacement<Cell> {
+	/** The messages wait there until the home has created the instance. */
+	readonly cell: Cell;
+	/** Why the actor is restarted, as a human-readable message. */
+	readonly why: string;
+}
+
 interface BlockedActor<Cell> {
 	readonly id: string;
 	readonly name: string;
@@ -13,7 +20,7 @@ interface BlockedActor<Cell> {
 	readonly isReplaceable: boolean;
 	readonly isOpen: boolean;
 	isReplaced: boolean;
-	end(end: ActorEnd, next?: { readonly cell: Cell; readonly why: string }): void;
+	end(end: ActorEnd, next?: Replacement<Cell>): void;
 }
 
 interface OverdueMessage {

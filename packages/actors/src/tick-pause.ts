@@ -3,7 +3,8 @@ import type { Clock, Timer } from "@skein/kernel";
 
 export class TickPause {
 	readonly #clock: Clock;
-	readonly #held: (() => void)[] = [];
+	/** For each actor, its ticks that are due. */
+	readonly #held = new Map<object, (() => void)[]>();
 	#timer: Timer | undefined;
 
 	constructor(clock: Clock) {
@@ -15,14 +16,26 @@ export class TickPause {
 	}
 
 	/** Runs the tick at the end of the pause. */
-	hold(tick: () => void): void {
-		this.#held.push(tick);
+	hold(actor: object, tick: () => void): void {
+		this.#held.set(actor, [...(this.#held.get(actor) ?? []), tick]);
+	}
+
+	/** Runs the held ticks of an actor now. */
+	release(actor: object): void {
+		const ticks = this.#held.get(actor) ?? [];
+		this.#held.delete(actor);
+		for (const tick of ticks) tick();
+	}
+
+	/** Called when the program ends. The ticks would send to actors that are stopping. */
+	dropHeld(): void {
+		this.#held.clear();
 	}
 
 	/** Runs the ticks that are held, and starts a new pause of this many milliseconds unless that is 0. */
 	restart(duration: number): void {
 		this.#timer?.cancel();
 		this.#timer = duration === 0 ? undefined : this.#clock.schedule(duration, () => this.restart(0));
-		for (const tick of this.#held.splice(0)) tick();
+		for (const actor of this.#held.keys()) this.release(actor);
 	}
 }

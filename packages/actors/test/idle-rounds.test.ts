@@ -23,8 +23,9 @@ async function askAll(marks: readonly IdleMark[]): Promise<string> {
 	return events.join(" ");
 }
 
-/** Two rounds, after which the held ticks run and a pause begins. */
 const PAUSE = "unconfirmed pause unconfirmed";
+/** Two rounds of a pause, after which the ticks run for as long. */
+const CATCH_UP = "unconfirmed resume busy busy";
 
 it.each<[string, IdleMark[], string]>([
 	["has been idle between two requests", [0, 0], "unconfirmed idle"],
@@ -35,9 +36,8 @@ it.each<[string, IdleMark[], string]>([
 	["has calls in flight", [UNSETTLED, UNSETTLED], PAUSE],
 	["still sends during the pause", [7, 8, 9, 10], `${PAUSE} unconfirmed resume busy`],
 	["gets work during the pause", [7, 8, false, false], `${PAUSE} resume busy busy`],
-	["sends nothing during the pause", [7, 8, 9, 9, 10, 10], `${PAUSE} ${PAUSE} unconfirmed idle`],
-	["is busy with the last ticks", [7, 8, 9, 9, false, 10, 10], `${PAUSE} ${PAUSE} unconfirmed unconfirmed idle`],
-	["stays busy after them", [7, 8, 9, 9, false, false, false], `${PAUSE} ${PAUSE} unconfirmed unconfirmed resume busy`],
+	["sends nothing during the pause, and after it", [7, 8, 9, 9, 9, 9], `${PAUSE} ${CATCH_UP} unconfirmed idle`],
+	["sends only while the ticks run", [7, 8, 9, 9, 10, 11, 12, 12], `${PAUSE} ${CATCH_UP} ${PAUSE} unconfirmed idle`],
 ])("whether a program is idle if one of its threads %s", async (_, marks, expected) => {
 	expect(await askAll(marks)).toBe(expected);
 });

@@ -27,7 +27,7 @@ function startPaused(id: string, repeats = true, hasSent = true) {
 	if (hasSent) new ActorTurn(cell, task).onCall();
 	const timer = new ActorTimer({ cell, task, delay: 20, repeats, run: () => undefined });
 	stay.tickPause.restart(100);
-	return { clock, ticks, stay, timer };
+	return { clock, ticks, stay, timer, cell, task };
 }
 
 it.each([
@@ -41,14 +41,20 @@ it.each([
 	expect(ticks[0]).toBe(first);
 });
 
-it.each([
-	["ends", 0],
-	["starts again", 100],
-])("a held tick runs at once when the pause %s", async (_, duration) => {
+it("a held tick runs at once when the ticks resume", async () => {
 	const { clock, ticks, stay } = startPaused(KEYED);
 	await clock.advance(45);
-	stay.tickPause.restart(duration);
-	expect([ticks, stay.tickPause.isOn]).toEqual([[45], duration > 0]);
+	stay.tickPause.restart(0);
+	expect([ticks, stay.tickPause.isOn]).toEqual([[45], false]);
+});
+
+it("a held tick runs before its actor stops, and the others stay paused", async () => {
+	const { clock, ticks, stay, cell, task } = startPaused(KEYED);
+	await clock.advance(45);
+	// The actor is busy, so it does not end in this test.
+	cell.hold(new ActorTurn(cell, task));
+	void cell.stop(true, task);
+	expect([ticks, stay.tickPause.isOn]).toEqual([[45], true]);
 });
 
 it("a timer that is cancelled during a pause never ticks", async () => {

@@ -72,47 +72,44 @@ const PIPELINE = `
 import { threadId } from "node:worker_threads";
 import { actor, actorOf, currentActor, spawnActor, tell } from "skein";
 
-export class Progress {
-	done = 0;
-	flushed = 0;
+export class Log {
 	thread() { return threadId; }
-	add() { this.done += 1; }
-	async start(stage) {
+	add() { Atomics.add(this.unflushed, 0, 1); }
+	async start(unflushed, stage) {
+		this.unflushed = unflushed;
 		// Only the ticks of an actor that has sent something pause.
 		await stage.thread();
-		currentActor().every(5, () => { this.flushed = this.done; });
+		currentActor().every(5, () => Atomics.store(unflushed, 0, 0));
 	}
-	[Symbol.dispose]() { console.log(this.flushed); }
+	[Symbol.dispose]() { console.log("unflushed:", Atomics.load(this.unflushed, 0)); }
 }
-actor(Progress);
+actor(Log);
 
 export class Stage {
 	thread() { return threadId; }
-	async run(left, progress, next) {
-		await progress.add();
-		Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 120);
-		if (left > 1) tell(next).run(left - 1, progress, currentActor().ref);
+	/** The first stage during which the ticks pause is the last one. */
+	async run(left, unflushed, log, next) {
+		await log.add();
+		Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+		if (left > 1 && Atomics.load(unflushed, 0) === 0) tell(next).run(left - 1, unflushed, log, currentActor().ref);
 	}
 }
 actor(Stage);
 
-const progress = actorOf(Progress, "job");
-const byThread = new Map([[await progress.thread(), progress]]);
+const log = actorOf(Log, "job");
+const byThread = new Map([[await log.thread(), log]]);
 while (byThread.size < 3) {
 	const stage = spawnActor(Stage);
 	byThread.getOrInsert(await stage.thread(), stage);
 }
 const [, first, second] = byThread.values();
-await progress.start(first);
-tell(first).run(Number(process.argv[2]), progress, second);
+const unflushed = new Int32Array(new SharedArrayBuffer(4));
+await log.start(unflushed, first);
+tell(first).run(100, unflushed, log, second);
 `;
 
-// The number decides in which round the last stage runs.
-it.each(["3", "4", "5"])(
-	"a tick that is due during the last of %s blocking stages runs before the end",
-	async (stages) => {
-		using project = userProject({ "app.js": PIPELINE }, 3);
-		const { code, stdout, stderr } = await project.node("--import", "skein/register", "app.js", stages);
-		expect({ code, stdout, stderr }).toEqual({ code: 0, stdout: `${stages}\n`, stderr: "" });
-	},
-);
+it("a tick that is held during the last stage of a pipeline runs before the program ends", async () => {
+	using project = userProject({ "app.js": PIPELINE }, 3);
+	const { code, stdout, stderr } = await project.node("--import", "skein/register", "app.js");
+	expect({ code, stdout, stderr }).toEqual({ code: 0, stdout: "unflushed: 0\n", stderr: "" });
+});
