@@ -9,6 +9,7 @@ import { skein } from "skein/vite";
 import { createServer } from "vite";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../support/run-command.js";
+import { RUN_VITEST } from "../support/start-node.js";
 import { createProject } from "./bundled-program.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -94,10 +95,6 @@ test("in threads", { timeout: 60_000 }, async () => {
 		Object.keys(process.env).flatMap((name) => (/^VITEST/.test(name) ? [[name, undefined]] : [])),
 	);
 	const options = { cwd: folder, env: { ...env, NO_COLOR: "1" } };
-	const { code, stdout, stderr } = await runCommand(
-		process.execPath,
-		[join(ROOT, "node_modules/vitest/vitest.mjs"), "run"],
-		options,
-	);
+	const { code, stdout, stderr } = await runCommand(process.execPath, RUN_VITEST, options);
 	expect(code, stdout + stderr).toBe(0);
 });

@@ -6,6 +6,13 @@ import { fileURLToPath } from "node:url";
 export const CLI = fileURLToPath(new URL("../../node_modules/skein/bin/skein.js", import.meta.url));
 /** The file that `--import skein/register` loads. */
 export const REGISTER = new URL("../../node_modules/skein/dist/register.js", import.meta.url).href;
+/** The arguments of `node` that run vitest in a project. It transforms a linked Skein, which can outlast its default timeouts. */
+export const RUN_VITEST = [
+	fileURLToPath(new URL("../../node_modules/vitest/vitest.mjs", import.meta.url)),
+	"run",
+	"--testTimeout=120000",
+	"--hookTimeout=120000",
+];
 export const fixture = (name: string): string => fileURLToPath(new URL(`../e2e/fixtures/${name}`, import.meta.url));
 
 export interface NodeProcess extends AsyncDisposable {

@@ -2,11 +2,11 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { createRuntime, distributed, place, threadLocal } from "skein";
 import { createTestCluster } from "skein/testing";
 import { afterAll, describe, expect, it, vi } from "vitest";
 import { isRunning } from "../../support/run-command.js";
+import { RUN_VITEST } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
 import {
 	compile,
@@ -226,8 +226,7 @@ it("uses it", async () => {
 	note("shut down");
 }, 60_000);`,
 	});
-	const vitest = fileURLToPath(new URL("../../../node_modules/vitest/vitest.mjs", import.meta.url));
-	expect(await project.node(vitest, "run")).toMatchObject({ code: 0 });
+	expect(await project.node(...RUN_VITEST)).toMatchObject({ code: 0 });
 	expect(project.lines("notes.txt")).toEqual(["1,2,1", "disposed 2", "shut down", "disposed 1"]);
 });
 

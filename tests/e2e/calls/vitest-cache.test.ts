@@ -1,11 +1,9 @@
 // Tests `skein/vitest` with the cache of transformed modules that Vitest keeps between runs.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
+import { RUN_VITEST } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
-
-const VITEST = fileURLToPath(new URL("../../../node_modules/vitest/vitest.mjs", import.meta.url));
 
 it("a later run reaches its own server from threads, and has the new name of the package", async () => {
 	using project = userProject({
@@ -23,7 +21,7 @@ it("doubles", async () => {
 	});
 	for (const name of ["first", "second"]) {
 		writeFileSync(join(project.folder, "package.json"), JSON.stringify({ name, type: "module" }));
-		const { code, stdout, stderr } = await project.node(VITEST, "run");
+		const { code, stdout, stderr } = await project.node(...RUN_VITEST);
 		expect(code, stdout + stderr).toBe(0);
 	}
 	expect(project.lines("notes.txt")).toEqual(["first/double 4", "second/double 4"]);

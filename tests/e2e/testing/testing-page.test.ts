@@ -4,6 +4,7 @@ import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
+import { RUN_VITEST } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
@@ -31,7 +32,7 @@ it("finds the bugs of the shop and of its order, and nothing when they are fixed
 	});
 	symlinkSync(join(ROOT, "node_modules/vitest"), join(project.folder, "node_modules/vitest"));
 	// vitest transforms all modules of Skein here, because they are not installed. On a busy machine this takes minutes.
-	const run = () => project.node("node_modules/vitest/vitest.mjs", "run", "--no-color");
+	const run = () => project.node(...RUN_VITEST, "--no-color");
 	const found = await run();
 	expect(found.stdout + found.stderr).toContain("AssertionError: expected [ 'order 0'");
 	expect(found.stdout + found.stderr).toContain("AssertionError: expected 2 to be 1");
