@@ -38,7 +38,7 @@ async function blockPeer([hostOfA, serverOfA]: [Host, string], hostOfB: Host): P
 	const b = await startNode(hostOfB, "b", LOCAL_SERVER);
 	const a = await startNode(hostOfA, "a", serverOfA);
 	await a.run("spawn", "b");
-	await b.run("subscribed", serverOfA === LOCAL_SERVER ? 1 : 2);
+	await a.run("subscribed");
 	await b.run("block", 3_000);
 	return a.run("abort");
 }

@@ -33,12 +33,12 @@ const steps = {
 	meet: () => until(() => runtime.nodes()[1]?.beatPort !== undefined),
 	/** Waits until the peer has not responded to two pings. */
 	miss: () => until(() => runtime.nodes()[1]?.busy ?? true),
-	/** Waits until this many heartbeat threads have subscribed on the server of this node. */
-	async subscribed(count) {
+	/** Waits until this node's server lists the subscriptions of both heartbeat threads. A leaf node lists remote ones, too. */
+	async subscribed() {
 		const client = await connect({ servers: new URL(transport).host });
 		await until(async () => {
 			const text = (await client.request("$SYS.REQ.ACCOUNT.PING.CONNZ", '{"subscriptions":true}')).string();
-			return text.includes(client.info.server_id) && text.match(/skein\.beat\./g)?.length === count;
+			return text.includes(client.info.server_id) && text.match(/skein\.beat\./g)?.length === 2;
 		});
 		await client.close();
 	},
