@@ -1,8 +1,8 @@
 // Tests how a node tells a process on its machine that has ended from one that does not respond.
 import { createServer, type Server } from "node:net";
-import { realClock } from "@skein/kernel";
+import { realClock, SkeinError } from "@skein/kernel";
 import { expect, it } from "vitest";
-import { hasEnded } from "../src/engine/may-dial.js";
+import { hasEnded, isVacant } from "../src/engine/has-ended.js";
 
 const open = async (server: Server): Promise<string> => {
 	await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
@@ -38,4 +38,14 @@ it("nobody can know it of another machine that fell silent, of a server, and of 
 	for (const uri of ["tcp://node.example:7420", "nats://127.0.0.1:4222/a", "memory://a", "later://a"]) {
 		expect(await hasEnded(uri, realClock)).toBe(false);
 	}
+});
+
+it.each([
+	["tcp://127.0.0.1:1", "ECONNREFUSED", true],
+	["unix:///a.sock", "ENOENT", true],
+	["tcp://127.0.0.1:1", "ETIMEDOUT", false],
+	["tcp://10.0.0.1:1", "ECONNREFUSED", false],
+])("a dial of %s that fails with %s proves that no node is there: %s", (uri, reason, expected) => {
+	const error = new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "cannot reach it", { details: { reason } });
+	expect(isVacant({ uri, error })).toBe(expected);
 });

@@ -1,6 +1,5 @@
-import { SkeinError } from "@skein/kernel";
 import { describe, expect, it } from "vitest";
-import { isVacant, mayDial } from "../src/engine/may-dial.js";
+import { mayDial } from "../src/engine/may-dial.js";
 
 const config = (...seeds: string[]) => ({ listen: undefined, discovery: { static: seeds, joinTimeout: 0 } });
 
@@ -25,14 +24,4 @@ describe("an address that others announce", () => {
 		expect(mayDial("quic://10.0.0.2:1", "tcp://10.0.0.1:1", config())).toBe(false);
 		expect(mayDial("tcp://10.0.0.2:1", "", config())).toBe(false);
 	});
-});
-
-it.each([
-	["tcp://127.0.0.1:1", "ECONNREFUSED", true],
-	["unix:///a.sock", "ENOENT", true],
-	["tcp://127.0.0.1:1", "ETIMEDOUT", false],
-	["tcp://10.0.0.1:1", "ECONNREFUSED", false],
-])("a dial of %s that fails with %s proves that no node is there: %s", (uri, reason, expected) => {
-	const error = new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "cannot reach it", { details: { reason } });
-	expect(isVacant({ uri, error })).toBe(expected);
 });

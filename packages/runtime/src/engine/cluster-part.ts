@@ -2,14 +2,7 @@
  * The part of an engine that deals with other nodes: which nodes are in the cluster, the links to them, and what this
  * node advertises about itself.
  */
-import {
-	type ClusterEvent,
-	createMembership,
-	DetachedNodes,
-	isSilence,
-	type Member,
-	type Membership,
-} from "@skein/cluster";
+import { type ClusterEvent, createMembership, DetachedNodes, type Member, type Membership } from "@skein/cluster";
 import {
 	BoundedMap,
 	type ControlMessage,
@@ -27,9 +20,10 @@ import { ClusterWarnings, type JoinStages, join } from "./cluster-warnings.js";
 import { dialNode } from "./dial-node.js";
 import { discoverByName } from "./discover-by-name.js";
 import type { Environment } from "./environment.js";
+import { hasCrashed, isVacant, type LastLink } from "./has-ended.js";
 import { Heartbeats } from "./heartbeats.js";
 import { fitsIn, Introduction } from "./introduction.js";
-import { hasEnded, isVacant, mayDial } from "./may-dial.js";
+import { mayDial } from "./may-dial.js";
 import { NodeLinks, type NodeLinksOptions } from "./node-links.js";
 import type { NodePart } from "./node-part.js";
 import { watchSplit } from "./watch-split.js";
@@ -120,21 +114,11 @@ export function createClusterPart(
 		split?.onEvent(kind, member);
 		self.detached = detached.onEvent(kind, member);
 	};
-	/** How the latest link to each node ends, and at which address it was made. */
-	const lastLinks = new WeakMap<Member, { readonly closed: Link["closed"]; readonly at: string }>();
+	const lastLinks = new WeakMap<Member, LastLink>();
 	/** The instances whose last link broke. A peer that has not noticed this yet ignores the hello of the next link. */
 	const broken = new BoundedMap<string, true>(MAX_BROKEN);
-	/** A process that has ended is not on the other side of a network partition. */
 	const noteEnd = async (lost: Member): Promise<void> => {
-		const last = lastLinks.get(lost);
-		const { error } = (await last?.closed) ?? {};
-		const wasBrokenOff = error !== undefined && !isSilence(error);
-		// Nobody listens here at the socket or loopback address of a node on another machine, even if that node is alive.
-		const isHere = await heartbeats.isHere(lost);
-		// A node that crashes as it starts has announced no port, so its link must decide.
-		if (!(isHere ?? (last === undefined || wasBrokenOff || mayDial(lost.address, last.at, config)))) return;
-		if (isHere && (await heartbeats.responds(lost))) return;
-		if (await hasEnded(lost.address, clock, wasBrokenOff)) noteMember("left", lost);
+		if (await hasCrashed(lost, lastLinks.get(lost), { heartbeats, config, clock })) noteMember("left", lost);
 	};
 	const membership = createMembership({
 		self,

@@ -1,11 +1,8 @@
 /**
- * What an address says about a node: from where it can be reached, and whether a process still listens
- * there. On another machine, `127.0.0.1`, the path of a socket or a name within a process leads to another node, or to
- * none.
+ * Decides from where an address can be reached. On another machine, `127.0.0.1`, the path of a socket or a name within a process
+ * leads to another node, or to none.
  */
 
-import { connect, type NetConnectOpts } from "node:net";
-import { type Clock, isSkeinError } from "@skein/kernel";
 import { type Address, isLoopback, parseAddress } from "@skein/transport";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 
@@ -65,61 +62,4 @@ function parse(uri: string): Address | undefined {
 	} catch {
 		return undefined;
 	}
-}
-
-/** A process that is about to end may still take a connection, which then ends, too. */
-const MAX_ATTEMPTS = 3;
-/** A process is alive if it keeps a connection open for this many milliseconds. */
-const ALIVE_AFTER_MS = 1_000;
-
-/**
- * Finds out whether the process of a lost node has ended. If it has, nobody listens at its address any more.
- *
- * A firewall that partitions the network may refuse connections, too, but it usually leaves the open ones silent. So the
- * refusal of an address other than
- * loopback counts only if the link was broken off.
- * @param wasBrokenOff true if the last link ended with an error other than silence
- * @returns false if the node is alive, or if this is unknown
- */
-export async function hasEnded(uri: string, clock: Clock, wasBrokenOff = false): Promise<boolean> {
-	const target = findTarget(uri, wasBrokenOff);
-	if (target === undefined) return false;
-	for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
-		const result = await probe(target, clock);
-		if (result !== "hung up") return result === "nobody";
-	}
-	return false;
-}
-
-/** Whether a failed dial proves that no node runs at the address. As in `hasEnded`, a refusal from another machine does not. */
-export function isVacant({ uri, error }: { readonly uri: string; readonly error: unknown }): boolean {
-	return isSkeinError(error) && meansNoListener(error.details.reason) && findTarget(uri, false) !== undefined;
-}
-
-const meansNoListener = (code: unknown): boolean => code === "ECONNREFUSED" || code === "ENOENT";
-
-function findTarget(uri: string, mayBeRemote: boolean): NetConnectOpts | undefined {
-	if (uri.startsWith("unix:")) return { path: parseAddress(uri, "unix").path };
-	if (!uri.startsWith("tcp:")) return undefined;
-	const { host, port } = parseAddress(uri, "tcp");
-	return mayBeRemote || isLoopback(host) ? { host, port } : undefined;
-}
-
-function probe(target: NetConnectOpts, clock: Clock): Promise<"nobody" | "hung up" | "alive"> {
-	return new Promise((resolve) => {
-		const socket = connect(target);
-		const timer = clock.schedule(ALIVE_AFTER_MS, () => {
-			resolve("alive");
-			socket.destroy();
-		});
-		let result: "nobody" | "hung up" = "hung up";
-		socket.on("error", ({ code }: NodeJS.ErrnoException) => {
-			if (meansNoListener(code)) result = "nobody";
-		});
-		socket.on("close", () => {
-			timer.cancel();
-			resolve(result);
-		});
-		socket.resume().unref();
-	});
 }
