@@ -1,9 +1,9 @@
 // Tests what the testing tools do with the mistakes of a test, and that tests leave the application's data alone.
-import { fileURLToPath } from "node:url";
 import { distributed } from "skein";
 import { durable, sleep, step } from "skein/durable";
 import { createTestCluster, explore, type World } from "skein/testing";
 import { expect, it, vi } from "vitest";
+import { RUN_VITEST } from "../support/start-node.js";
 import { userProject } from "../support/user-project.js";
 import { errorOf } from "./shop.js";
 
@@ -68,11 +68,10 @@ it("a run that cannot be replayed fails the test with both steps, unless the dep
 	await explore(deploying([2, 1]), options);
 });
 
-const VITEST = fileURLToPath(new URL("../../node_modules/vitest/vitest.mjs", import.meta.url));
 const configOf = (projects: Record<string, object>): string => `import { skein } from "skein/vitest";
 delete process.env.SKEIN_TEST_STORES;
 export default { test: { projects: Object.entries(${JSON.stringify(projects)}).map(([name, { env, ...options }]) =>
-	({ plugins: [skein(options)], test: { name, env, globals: true, testTimeout: 60_000 } })) } };`;
+	({ plugins: [skein(options)], test: { name, env, globals: true } })) } };`;
 
 it("a test that times out leaves no simulation behind", async () => {
 	using project = userProject({
@@ -84,7 +83,7 @@ it("cluster", () => (cluster = createTestCluster({ nodes: 1 })).advance("300d"),
 it("explore", () => explore(() => new Promise(() => {})), 100);
 it("next", () => explore(() => {}, { runs: 2 }));`,
 	});
-	const { stdout, stderr } = await project.node(VITEST, "run", "--no-color");
+	const { stdout, stderr } = await project.node(...RUN_VITEST, "--no-color");
 	expect(stderr).not.toMatch(/already has|Unhandled/);
 	expect(stdout).toContain("2 failed | 1 passed");
 });
@@ -116,7 +115,7 @@ it("own runtime", async () => {
 	await runtime.shutdown();
 });`,
 	});
-	const run = (...args: string[]) => project.node(VITEST, "run", "--project", ...args);
+	const run = (...args: string[]) => project.node(...RUN_VITEST, "--project", ...args);
 	const warnings = /this test uses a persistent workflow store.*persistent actor store/s;
 	expect(await run("unset")).toMatchObject({ code: 0, stderr: expect.stringMatching(warnings) });
 	expect(await run("memory")).toMatchObject({ code: 0, stderr: expect.not.stringContaining("SkeinWarning") });
