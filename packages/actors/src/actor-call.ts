@@ -71,7 +71,7 @@ export type ActorHead =
 	| readonly ["unsaved", session: string]
 	/** Asks whether those actors are idle, so that a program that has finished may stop them. The response is a boolean, or an `IdleMark`. */
 	| readonly ["rests", session: string, takesMark?: boolean]
-	/** Holds the periodic ticks of the session's keyed actors for this many milliseconds. 0 resumes them. Threads of 0.3.0 ignore it. */
+	/** Holds the ticks of the session's keyed actors for this many milliseconds. 0 resumes them. Threads of 0.3.0 ignore it. */
 	| readonly ["pause", session: string, duration: number]
 	/** Waits until the actors of the session have handled the messages that they have now. */
 	| readonly ["handled", session: string]

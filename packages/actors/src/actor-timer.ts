@@ -4,7 +4,8 @@
  * T1  a tick is a message: it waits for the one that runs, and the next one is counted from its end.
  * T2  an error is printed where the actor lives, and the timer continues.
  * T3  the timer ends with the instance that started it.
- * T4  a finished program may delay the periodic ticks of a keyed actor that has sent messages (`idle-rounds.ts`).
+ * T4  a finished program may delay the ticks of a keyed actor that has sent messages (`idle-rounds.ts`). Single ones too,
+ *     because each may start the next.
  */
 import { type Clock, errorMessage, type Timer } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
@@ -62,9 +63,9 @@ export class ActorTimer implements Disposable {
 	}
 
 	#onDue(): void {
-		const { cell, repeats } = this.#options;
+		const { cell } = this.#options;
 		const { tickPause } = cell.stay;
-		if (tickPause?.isOn === true && repeats && cell.lastCall > 0 && identityOf(cell.id) !== undefined)
+		if (tickPause?.isOn === true && cell.lastCall > 0 && identityOf(cell.id) !== undefined)
 			tickPause.hold(cell, () => void this.#tick());
 		else void this.#tick();
 	}

@@ -33,7 +33,7 @@ function startPaused(id: string, repeats = true, hasSent = true) {
 it.each([
 	["delays the periodic timer of a keyed actor until it expires", KEYED, true, true, 100],
 	["does not delay an actor that has sent nothing", KEYED, true, false, 20],
-	["does not delay a single timer of a keyed actor", KEYED, false, true, 20],
+	["delays a single timer of a keyed actor, too", KEYED, false, true, 100],
 	["does not delay the periodic timer of a spawned actor", SPAWNED, true, true, 20],
 ])("a pause %s", async (_, id, repeats, hasSent, first) => {
 	const { clock, ticks } = startPaused(id, repeats, hasSent);

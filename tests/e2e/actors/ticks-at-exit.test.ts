@@ -21,6 +21,12 @@ export class Peer {
 	add() { this.seen += 1; }
 	relay(to) { tell(to).add(); }
 	tick(route, relay, to) { currentActor().every(2, () => ROUTES[route](relay, to)); }
+	loop(route, relay, to) {
+		currentActor().after(2, async () => {
+			await ROUTES[route](relay, to);
+			this.loop(route, relay, to);
+		});
+	}
 	async pass(left, [next, ...others]) {
 		if (left === 0) return tell(actorOf(Result, "chain")).finish();
 		if (left % 3 === 0) await sleep(2);
@@ -40,9 +46,9 @@ export class Result {
 }
 actor(Result);
 
-const [, , route, steps] = process.argv;
+const [, , timer, route, steps] = process.argv;
 const [relay, to] = [spawnActor(Peer), actorOf(Peer, "receiver")];
-await actorOf(Peer, "sender").tick(route, relay, to);
+await actorOf(Peer, "sender")[timer](route, relay, to);
 while ((await to.count()) < 50);
 if (steps !== undefined) {
 	let other;
@@ -52,20 +58,28 @@ if (steps !== undefined) {
 }
 `;
 
-async function run(...args: string[]): Promise<unknown> {
-	using project = userProject({ "app.js": PROGRAM }, 2);
+async function run(program: string, threads: number, ...args: string[]): Promise<unknown> {
+	using project = userProject({ "app.js": program }, threads);
 	const { code, stdout, stderr } = await project.node("--import", "skein/register", "app.js", ...args);
 	return { code, stdout, stderr };
 }
 
-const ROUTES = ["tell", "call", "task"];
+const SENDERS = [
+	["tick", "tell"],
+	["tick", "call"],
+	["tick", "task"],
+	["loop", "tell"],
+] as const;
 
-it.each(ROUTES)("a program ends although a keyed actor's fast ticks reach a spawned relay by a %s", async (route) => {
-	expect(await run(route)).toEqual({ code: 0, stdout: "", stderr: "" });
-});
+it.each(SENDERS)(
+	"a program ends although a keyed actor's fast %s reaches a spawned relay by a %s",
+	async (timer, route) => {
+		expect(await run(PROGRAM, 2, timer, route)).toEqual({ code: 0, stdout: "", stderr: "" });
+	},
+);
 
-it.each(ROUTES)("a chain of tells is finished beside the ticks that a keyed actor sends by a %s", async (route) => {
-	expect(await run(route, "100")).toEqual({ code: 0, stdout: "saved\n", stderr: "" });
+it.each(SENDERS)("a chain of tells is finished while a keyed actor's %s sends by a %s", async (timer, route) => {
+	expect(await run(PROGRAM, 2, timer, route, "100")).toEqual({ code: 0, stdout: "saved\n", stderr: "" });
 });
 
 const PIPELINE = `
@@ -109,7 +123,5 @@ tell(first).run(100, unflushed, log, second);
 `;
 
 it("a tick that is held during the last stage of a pipeline runs before the program ends", async () => {
-	using project = userProject({ "app.js": PIPELINE }, 3);
-	const { code, stdout, stderr } = await project.node("--import", "skein/register", "app.js");
-	expect({ code, stdout, stderr }).toEqual({ code: 0, stdout: "unflushed: 0\n", stderr: "" });
+	expect(await run(PIPELINE, 3)).toEqual({ code: 0, stdout: "unflushed: 0\n", stderr: "" });
 });
