@@ -7,7 +7,8 @@
  * I3  spawned actors may pass on the ticks of those timers so often that two rounds never agree. So if two rounds differ although neither
  *     has found a busy thread, the ticks pause for the next two. They resume as soon as these find work.
  * I4  the program's own work may have ended during the pause, and ticks may have to save its result. So after a pause they run for at least
- *     as long. The program ends during a pause only if an earlier one has already found it idle.
+ *     as long. The program ends during a pause only if several in a row have found it idle. That is a guess: a batch that a tick
+ *     starts looks like a relayed tick if it ends during the next pause.
  */
 import { type Clock, realClock } from "@skein/kernel";
 import type { IdleMark } from "./actor-call.js";
@@ -25,6 +26,8 @@ export interface PolledSession {
 const MAX_PAUSE_MS = 250;
 /** After a pause that has found work, the ticks run this many times as long before the next one. */
 const BACKOFF_FACTOR = 10;
+/** How many pauses in a row must find no work before the program ends during one. */
+const IDLE_PAUSES_TO_END = 4;
 
 export class IdleRounds {
 	readonly #clock: Clock;
@@ -33,8 +36,7 @@ export class IdleRounds {
 	#pausedAt: number | undefined;
 	#catchUpUntil = 0;
 	#nextPauseAt = 0;
-	/** True once a pause has shown that only ticks keep the actors working. */
-	#wasIdle = false;
+	#idlePauses = 0;
 
 	constructor(clock: Clock = realClock) {
 		this.#clock = clock;
@@ -57,14 +59,15 @@ export class IdleRounds {
 			await Promise.all(sessions.map((session) => session.pauseTicks(MAX_PAUSE_MS)));
 			return "unconfirmed";
 		}
-		if (found === "unconfirmed" || (found === "idle" && this.#wasIdle)) return found;
+		if (found === "unconfirmed") return found;
+		this.#idlePauses = found === "idle" ? this.#idlePauses + 1 : 0;
+		if (this.#idlePauses >= IDLE_PAUSES_TO_END) return "idle";
 		await Promise.all(sessions.map((session) => session.pauseTicks(0)));
 		const resumedAt = this.#clock.now();
 		const paused = Math.min(resumedAt - this.#pausedAt, MAX_PAUSE_MS);
 		this.#pausedAt = undefined;
 		this.#catchUpUntil = resumedAt + paused;
-		if (found === "idle") this.#wasIdle = true;
-		else this.#nextPauseAt = resumedAt + BACKOFF_FACTOR * paused;
+		if (found !== "idle") this.#nextPauseAt = resumedAt + BACKOFF_FACTOR * paused;
 		return "busy";
 	}
 

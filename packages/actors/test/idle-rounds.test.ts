@@ -37,7 +37,6 @@ it.each<[string, IdleMark[], string]>([
 	["still sends during the pause", [7, 8, 9, 10], `${PAUSE} unconfirmed resume busy`],
 	["gets work during the pause", [7, 8, false, false], `${PAUSE} resume busy busy`],
 	["sends nothing during the pause, and after it", [7, 8, 9, 9, 9, 9], `${PAUSE} ${CATCH_UP} unconfirmed idle`],
-	["sends only while the ticks run", [7, 8, 9, 9, 10, 11, 12, 12], `${PAUSE} ${CATCH_UP} ${PAUSE} unconfirmed idle`],
 ])("whether a program is idle if one of its threads %s", async (_, marks, expected) => {
 	expect(await askAll(marks)).toBe(expected);
 });
@@ -46,4 +45,31 @@ it("the ticks run ten times as long as they were paused before they pause again"
 	const sending = Array.from({ length: 10 }, (_, at) => 9 + at);
 	const running = "unconfirmed busy ".repeat(4);
 	expect(await askAll([7, 8, false, ...sending])).toBe(`${PAUSE} resume busy ${running}${PAUSE}`);
+});
+
+/** The marks of a thread that sends only while the ticks run, for this many pauses. */
+const relayed = (pauses: number): IdleMark[] => Array.from({ length: pauses }, () => [7, 8, 9, 9]).flat();
+
+it("a program ends during the fourth pause in a row that finds no work", async () => {
+	expect(await askAll(relayed(4))).toBe(`${`${PAUSE} ${CATCH_UP} `.repeat(3)}${PAUSE} unconfirmed idle`);
+});
+
+it("a pause that finds work starts that count again", async () => {
+	const work = [7, 8, false, ...Array.from({ length: 10 }, () => false)];
+	expect(await askAll([...relayed(3), ...work, ...relayed(3)])).not.toContain("idle");
+	expect(await askAll([...relayed(3), ...work, ...relayed(4)])).toMatch(/idle$/);
+});
+
+it("ticks are owed from the start of a pause until they have caught up", async () => {
+	const clock = createVirtualClock();
+	const rounds = new IdleRounds(clock);
+	const marks = relayed(1);
+	const session = { findIdleMark: async () => marks.shift()!, pauseTicks: async () => undefined };
+	const owed: boolean[] = [];
+	while (owed.length < 6) {
+		await clock.advance(100);
+		if (marks.length > 0) await rounds.ask([session]);
+		owed.push(rounds.owesTicks);
+	}
+	expect(owed).toEqual([false, true, true, true, true, false]);
 });

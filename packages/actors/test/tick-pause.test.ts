@@ -64,3 +64,13 @@ it("a timer that is cancelled during a pause never ticks", async () => {
 	await clock.advance(200);
 	expect(ticks).toEqual([]);
 });
+
+it("a held tick does not run when the program ends, because its receivers stop", async () => {
+	const { clock, ticks, stay, cell, task } = startPaused(KEYED);
+	await clock.advance(45);
+	// The actor is busy, so it does not end in this test.
+	cell.hold(new ActorTurn(cell, task));
+	void stay.leave(task);
+	await clock.advance(200);
+	expect(ticks).toEqual([]);
+});
