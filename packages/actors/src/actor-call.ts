@@ -71,8 +71,9 @@ export type ActorHead =
 	| readonly ["unsaved", session: string]
 	/** Asks whether those actors are idle, so that a program that has finished may stop them. The response is a boolean, or an `IdleMark`. */
 	| readonly ["rests", session: string, takesMark?: boolean]
-	/** Holds the ticks of the session's keyed actors for this many milliseconds. 0 resumes them. Threads of 0.3.0 ignore it. */
+	/** Holds the ticks of the session's keyed actors for this many milliseconds, or until "resume". Threads of 0.3.0 ignore both. */
 	| readonly ["pause", session: string, duration: number]
+	| readonly ["resume", session: string]
 	/** Waits until the actors of the session have handled the messages that they have now. */
 	| readonly ["handled", session: string]
 	/** The node stops soon: the idle actors of the session save their changes, and stay. */

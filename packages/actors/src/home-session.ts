@@ -88,9 +88,13 @@ export class HomeSession<A> {
 		return response.status === "ok" && ((response.value as IdleMark | undefined) ?? false);
 	}
 
+	/** If this or `resumeTicks` fails, the thread has ended, and the session reports that. */
 	async pauseTicks(duration: number): Promise<void> {
-		// If this fails, the thread has ended, and the session reports that.
 		await this.#calls.spawnFn(this.#options.entry.fn as ActorEntry, ["pause", this.id, duration]).outcome();
+	}
+
+	async resumeTicks(): Promise<void> {
+		await this.#calls.spawnFn(this.#options.entry.fn as ActorEntry, ["resume", this.id]).outcome();
 	}
 
 	async leave(): Promise<Unsaved | undefined> {

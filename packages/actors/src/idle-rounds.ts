@@ -18,8 +18,9 @@ export type Activity = "busy" | "unconfirmed" | "idle";
 
 export interface PolledSession {
 	findIdleMark(): Promise<IdleMark>;
-	/** @param duration in milliseconds. 0 resumes them */
+	/** @param duration in milliseconds */
 	pauseTicks(duration: number): Promise<void>;
+	resumeTicks(): Promise<void>;
 }
 
 /** A pause ends by itself, because a blocked thread or a long chain of messages may delay the next round. */
@@ -62,7 +63,7 @@ export class IdleRounds {
 		if (found === "unconfirmed") return found;
 		this.#idlePauses = found === "idle" ? this.#idlePauses + 1 : 0;
 		if (this.#idlePauses >= IDLE_PAUSES_TO_END) return "idle";
-		await Promise.all(sessions.map((session) => session.pauseTicks(0)));
+		await Promise.all(sessions.map((session) => session.resumeTicks()));
 		const resumedAt = this.#clock.now();
 		const paused = Math.min(resumedAt - this.#pausedAt, MAX_PAUSE_MS);
 		this.#pausedAt = undefined;

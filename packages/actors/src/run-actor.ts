@@ -118,7 +118,9 @@ function handleRequest(
 		case "rests":
 			return sessionsOf(task).get(head[1])?.findIdleMark(head[2]);
 		case "pause":
-			return sessionsOf(task).get(head[1])?.tickPause.restart(head[2]);
+			return sessionsOf(task).get(head[1])?.tickPause.start(head[2]);
+		case "resume":
+			return sessionsOf(task).get(head[1])?.tickPause.end();
 		case "handled":
 			return awaitMessages(sessionsOf(task).get(head[1]), task);
 		case "save":

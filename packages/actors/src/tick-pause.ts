@@ -32,10 +32,16 @@ export class TickPause {
 		this.#held.clear();
 	}
 
-	/** Runs the ticks that are held, and starts a new pause of this many milliseconds unless that is 0. */
-	restart(duration: number): void {
+	/** Starts a pause of this many milliseconds. One that is on ends first, so that no tick waits for two. */
+	start(duration: number): void {
+		this.end();
+		this.#timer = this.#clock.schedule(duration, () => this.end());
+	}
+
+	/** Ends the pause, and runs the ticks that are held. */
+	end(): void {
 		this.#timer?.cancel();
-		this.#timer = duration === 0 ? undefined : this.#clock.schedule(duration, () => this.restart(0));
+		this.#timer = undefined;
 		for (const actor of this.#held.keys()) this.release(actor);
 	}
 }

@@ -3,6 +3,8 @@ import { expect, it } from "vitest";
 import { type IdleMark, UNSETTLED } from "../src/actor-call.js";
 import { IdleRounds } from "../src/idle-rounds.js";
 
+const NO_TICKS = { pauseTicks: async () => undefined, resumeTicks: async () => undefined };
+
 /** Each round takes 100 ms. Returns their results, and when the second of two threads was told to pause or resume its ticks. */
 async function askAll(marks: readonly IdleMark[]): Promise<string> {
 	const clock = createVirtualClock();
@@ -10,10 +12,11 @@ async function askAll(marks: readonly IdleMark[]): Promise<string> {
 	const events: string[] = [];
 	const left = [...marks];
 	const sessions = [
-		{ findIdleMark: async () => 3, pauseTicks: async () => undefined },
+		{ findIdleMark: async () => 3, ...NO_TICKS },
 		{
 			findIdleMark: async () => left.shift()!,
-			pauseTicks: async (duration: number) => void events.push(duration === 0 ? "resume" : "pause"),
+			pauseTicks: async () => void events.push("pause"),
+			resumeTicks: async () => void events.push("resume"),
 		},
 	];
 	while (left.length > 0) {
@@ -64,7 +67,7 @@ it("ticks are owed from the start of a pause until they have caught up", async (
 	const clock = createVirtualClock();
 	const rounds = new IdleRounds(clock);
 	const marks = relayed(1);
-	const session = { findIdleMark: async () => marks.shift()!, pauseTicks: async () => undefined };
+	const session = { findIdleMark: async () => marks.shift()!, ...NO_TICKS };
 	const owed: boolean[] = [];
 	while (owed.length < 6) {
 		await clock.advance(100);

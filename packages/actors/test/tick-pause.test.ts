@@ -26,7 +26,7 @@ function startPaused(id: string, repeats = true, hasSent = true) {
 	const cell = new ActorCell({ id, name: "Cart", node: "a", generation: 1, of: class {}, stay });
 	if (hasSent) new ActorTurn(cell, task).onCall();
 	const timer = new ActorTimer({ cell, task, delay: 20, repeats, run: () => undefined });
-	stay.tickPause.restart(100);
+	stay.tickPause.start(100);
 	return { clock, ticks, stay, timer, cell, task };
 }
 
@@ -44,7 +44,7 @@ it.each([
 it("a held tick runs at once when the ticks resume", async () => {
 	const { clock, ticks, stay } = startPaused(KEYED);
 	await clock.advance(45);
-	stay.tickPause.restart(0);
+	stay.tickPause.end();
 	expect([ticks, stay.tickPause.isOn]).toEqual([[45], false]);
 });
 
