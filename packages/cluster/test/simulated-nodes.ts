@@ -303,7 +303,7 @@ export class SimulatedNodes {
 		const [here, there] = [this.#places.get(from), this.#places.get(to)];
 		const isOpen = this.isOpen(from, to) && this.isOpen(to, from);
 		if (here === undefined || there === undefined || !isOpen) throw new Error(`${to} does not answer`);
-		const [near, far] = [new End(there.hello, this), new End(here.hello, this)];
+		const [near, far] = [new End(asSent(there.hello), this), new End(asSent(here.hello), this)];
 		near.other = far;
 		far.other = near;
 		there.membership.accept(far);
@@ -312,8 +312,11 @@ export class SimulatedNodes {
 	}
 
 	#attach(link: End, peer: Member, name: string): void {
-		const { links, membership } = this.#places.get(name) ?? {};
+		const { links, membership, hello } = this.#places.get(name) ?? {};
 		links?.add(link);
+		// As on a real node, a label that has changed since the hello follows it.
+		if (hello !== undefined && hello.node.labels !== link.other.peer.node.labels)
+			link.control({ kind: "description", node: { ...hello.node } });
 		link.attach({
 			onFrames: () => undefined,
 			onControl: (message) => {
@@ -325,5 +328,6 @@ export class SimulatedNodes {
 	}
 }
 
+const asSent = (hello: Hello): Hello => ({ ...hello, node: { ...hello.node } });
 const silence = (): SkeinError => new SkeinError("SKEIN_LINK_TIMEOUT", "no answer");
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
