@@ -86,7 +86,7 @@ import { distributed, spawnFn } from "skein";
 import { expect, test } from "vitest";
 import { answer } from "./app.ts";
 const own = distributed((): string => \`\${import.meta.env.MODE} \${isMainThread}\`);
-test("in threads", { timeout: 60_000 }, async () => {
+test("in threads", async () => {
 	expect([await answer(), await spawnFn(own)]).toEqual(["HELLO test in a thread", "test false"]);
 });`,
 	});

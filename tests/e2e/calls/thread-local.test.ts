@@ -224,7 +224,7 @@ it("uses it", async () => {
 	note([await spawnFn(use), await runtime.spawnFn(use), await spawnFn(use)]);
 	await runtime.shutdown();
 	note("shut down");
-}, 60_000);`,
+});`,
 	});
 	expect(await project.node(...RUN_VITEST)).toMatchObject({ code: 0 });
 	expect(project.lines("notes.txt")).toEqual(["1,2,1", "disposed 2", "shut down", "disposed 1"]);
