@@ -187,6 +187,9 @@ export const describeUnsaved = ({ states, reason = "there was not enough time" }
  */
 export type LateHead = readonly ["late", head: ActorHead, whole: Promise<readonly unknown[]>];
 
+/** The header of one kind of request. */
+export type HeadOf<K> = Extract<ActorHead, readonly [K, ...unknown[]]>;
+
 /** `client` is what `currentClient()` returns in the message. Releases before 0.4.0 ignore it. */
 export type MessageHead = readonly [
 	"call" | "tell" | "stream",

@@ -1,41 +1,38 @@
 /** Handles the calls for the actors that live in this thread. */
 import { exploreWatch, isThenable, wait } from "@skein/kernel";
-import { type ActorClass, requireActor } from "@skein/registry";
+import type { ActorClass } from "@skein/registry";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import {
 	type ActorHead,
 	actorGone,
 	actorGoneWithoutStack,
 	describeLastNode,
+	type HeadOf,
 	type LateHead,
 	type MessageHead,
 } from "./actor-call.js";
-import { ActorCell, type ActorMethod, ActorTurn } from "./actor-cell.js";
+import { type ActorMethod, ActorTurn } from "./actor-cell.js";
 import { ByClock } from "./by-clock.js";
 import { addRunningTell } from "./cell-messages.js";
 import { cellsOn } from "./describe-cells.js";
 import { findMethod } from "./find-method.js";
-import { activateInstance } from "./identity/activate-instance.js";
 import { findRecentCrash, isOwnMessage, refusalOf } from "./identity/early-crashes.js";
 import { evictIdle, findIdle } from "./identity/evict-idle.js";
 import { identityOf } from "./identity/identity.js";
 import { mayHaveStates, moveOut } from "./identity/move-out.js";
 import { releaseOf } from "./identity/outdated-nodes.js";
 import { withRevisionCheck } from "./identity/revision-check.js";
-import { holdMessages, pinThread, waitForTells } from "./identity/sent-tells.js";
+import { pinThread, waitForTells } from "./identity/sent-tells.js";
 import { awaitMessages, hasNewActor, saveIdle } from "./last-messages.js";
-import { BatchedStarts } from "./make-batches.js";
+import { make, makeAll } from "./make-instance.js";
 import { callLimits } from "./message-limits.js";
 import { flushTells, takeUnreportedTells } from "./pending-tells.js";
 import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
 import { afterRefusals, confirmEnd, fenceSender, inheritFences, isFenced, liftFence } from "./sender-fences.js";
-import { construct, runStartHooks, whenStarted } from "./start-hooks.js";
-import { MisreadState } from "./state/loaded-record.js";
+import { whenStarted } from "./start-hooks.js";
 import { fieldsOf } from "./state/saved-fields.js";
 import { reportEarlyFailure, reportLateFailure } from "./tell-failures.js";
 import { closedCells, killCell, stopAll, stopCell, ThreadSession, vacate } from "./thread-session.js";
-
-type HeadOf<K> = Extract<ActorHead, readonly [K, ...unknown[]]>;
 
 /** By the clocks of their nodes, so that a simulated node that was killed leaves nothing behind. */
 const sessions = new ByClock<Map<string, ThreadSession>>();
@@ -74,9 +71,9 @@ function handleRequest(
 		case "started":
 			return whenStarted(task, head[1]);
 		case "make":
-			return make(of, task, head, args);
+			return make(of, task, sessionsOf(task).get(head[2]), head, args);
 		case "makeAll":
-			return makeAll(of, task, head);
+			return makeAll(of, task, sessionsOf(task).get(head[1]), head);
 		case "made":
 			return sessionsOf(task).get(head[1])?.starts.take(head[2]) ?? Promise.reject(actorGone(head[2]));
 		case "holds":
@@ -219,49 +216,6 @@ function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Messa
 	} catch (error) {
 		reportEarlyFailure(of, task, head, error);
 	}
-}
-
-function make(
-	of: ActorClass,
-	task: RunningTask,
-	head: HeadOf<"make">,
-	args: unknown[],
-	isRetry = false,
-): Promise<void> | undefined {
-	const { 1: id, 2: name, 3: generation, 4: mayRestart = false, 5: predecessors, 6: epoch } = head;
-	const session = sessionsOf(task).get(name);
-	if (session === undefined) throw actorGone(id);
-	const isKeyed = identityOf(id) !== undefined;
-	const awaited = cellsOn(task).get(id);
-	const isReplaceable = isKeyed || mayRestart;
-	const options = { id, name: requireActor(of).id, node: task.node, generation, of, stay: session, isReplaceable };
-	const cell = awaited?.isStarting === true ? awaited : new ActorCell(options);
-	new ActorTurn(cell, task);
-	cell.generation = generation;
-	if (epoch !== undefined) session.epochs.set(cell, epoch);
-	if (predecessors !== undefined) holdMessages(cell, predecessors);
-	try {
-		const hooks = construct(cell, () => (isKeyed ? activateInstance(of, cell, args as never) : new of(...args)));
-		session.add(cell);
-		if (hooks.length > 0) return runStartHooks(cell, task, hooks);
-	} catch (error) {
-		// This also ends the timers of the constructor. Messages that wait for the instance look for the actor again.
-		cell.isStarting = true;
-		const mayRetry = error instanceof MisreadState && !isRetry;
-		cell.end(mayRetry ? { reason: "stopped" } : { reason: "crashed", error });
-		if (mayRetry) return make(of, task, head, args, true);
-		throw error;
-	}
-	if (cell === awaited) cell.started(generation);
-	return undefined;
-}
-
-function makeAll(of: ActorClass, task: RunningTask, [, name, actors]: HeadOf<"makeAll">): unknown {
-	// Without the session, each actor fails as it would alone.
-	const starts = sessionsOf(task).get(name)?.starts ?? new BatchedStarts();
-	return starts.makeAll(task, actors, (own, actor) =>
-		make(of, own, ["make", actor[0], name, 1, actor[1]], actor.slice(2)),
-	);
 }
 
 async function* runSession(
