@@ -128,8 +128,11 @@ export interface IdleActor {
 	readonly lastUsed: number;
 }
 
-/** `short`: nobody waits for actors that are busy · `moving`: those with saved states save them, because they continue elsewhere. */
-export type LeaveMode = "short" | "moving";
+/**
+ * `short`: nobody waits for actors that are busy · `moving`: those with saved states save them, because they continue elsewhere ·
+ * `finished`: the program has ended by itself, so paused ticks are dropped. Threads of 0.3.0 treat it like no mode.
+ */
+export type LeaveMode = "short" | "moving" | "finished";
 
 /** How many actors of a node save and dispose at the same time when it drains or stops. */
 export const MAX_CONCURRENT_MOVES = 1_000;

@@ -27,7 +27,7 @@ import { classLimits } from "./message-limits.js";
 import { type Replacement, replaceOrWarn } from "./overdue-message.js";
 import { fenceSender } from "./sender-fences.js";
 import { isExempted } from "./store-waits.js";
-import type { TickPause } from "./tick-pause.js";
+import { delayedTicks, type TickPause } from "./tick-pause.js";
 import { type ActorMethod, type PendingActivation, Turn } from "./turn.js";
 
 export type { ActorMethod };
@@ -190,7 +190,7 @@ export class ActorCell {
 	 */
 	stop(drain: boolean, task: RunningTask, beforeDispose?: () => Promise<void>): Promise<void> {
 		this.stay.tickPause?.release(this);
-		if (!drain) this.#mailbox?.refuse(({ turn }) => this.#refusal(undefined, turn));
+		if (!drain) this.#mailbox?.refuse(({ turn }) => this.#refusal(undefined, turn), delayedTicks);
 		this.#stopping ??= this.outcome !== undefined ? Promise.resolve() : this.#stop(task.successor(), beforeDispose);
 		return this.#stopping;
 	}

@@ -12,6 +12,7 @@ import type { RunningTask } from "@skein/runtime/seam";
 import { type ActorCell, ActorTurn } from "./actor-cell.js";
 import { identityOf } from "./identity/identity.js";
 import { classLimits } from "./message-limits.js";
+import { delayedTicks } from "./tick-pause.js";
 
 export interface TimerOptions {
 	readonly cell: ActorCell;
@@ -66,16 +67,17 @@ export class ActorTimer implements Disposable {
 		const { cell } = this.#options;
 		const { tickPause } = cell.stay;
 		if (tickPause?.isOn === true && cell.lastCall > 0 && identityOf(cell.id) !== undefined)
-			tickPause.hold(cell, () => void this.#tick());
+			tickPause.hold(cell, () => void this.#tick(true));
 		else void this.#tick();
 	}
 
-	async #tick(): Promise<void> {
+	async #tick(wasHeld = false): Promise<void> {
 		if (this.#isOver) return;
 		const { cell, repeats, run } = this.#options;
 		const task = this.#options.task.successor();
 		try {
 			const turn = new ActorTurn(cell, task);
+			if (wasHeld) delayedTicks.add(turn);
 			turn.limit = classLimits(cell.of).timeout;
 			await task.enter(() => cell.send(turn, () => (this.#isOver ? undefined : run()), []));
 		} catch (error) {

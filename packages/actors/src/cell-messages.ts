@@ -57,10 +57,14 @@ export class Mailbox<M extends Message<{ readonly isTell: boolean }>> {
 
 	/** Removes the messages that have waited only for the instance, and returns them in order. */
 	takeConcurrent(): QueuedMessage<M>[] {
+		return this.#takeAll(({ isConcurrent }) => isConcurrent === true);
+	}
+
+	#takeAll(isTaken: (message: M) => boolean): QueuedMessage<M>[] {
 		const taken: QueuedMessage<M>[] = [];
 		for (let left = this.size; left > 0; left -= 1) {
 			const next = this.#messages.shift()!;
-			if (next.message.isConcurrent === true) {
+			if (isTaken(next.message)) {
 				this.#count(next.message, -1);
 				taken.push(next);
 			} else this.#messages.push(next);
@@ -78,11 +82,9 @@ export class Mailbox<M extends Message<{ readonly isTell: boolean }>> {
 		for (const resolve of this.#onEmpty.splice(0)) resolve();
 	}
 
-	refuse(why: (message: M) => unknown): void {
-		for (let next = this.#messages.shift(); next !== undefined; next = this.#messages.shift()) {
-			this.#count(next.message, -1);
-			next.reject(why(next.message));
-		}
+	/** @param kept the turns of the messages that stay */
+	refuse(why: (message: M) => unknown, kept?: WeakSet<object>): void {
+		for (const { message, reject } of this.#takeAll(({ turn }) => kept?.has(turn) !== true)) reject(why(message));
 	}
 
 	#count({ turn, isExempt }: M, change: 1 | -1): void {

@@ -98,7 +98,7 @@ export class HomeSession<A> {
 	}
 
 	async leave(): Promise<Unsaved | undefined> {
-		return (await this.ask(this.#options.entry.fn, ["leave", this.id])) as Unsaved | undefined;
+		return (await this.ask(this.#options.entry.fn, ["leave", this.id, "finished"])) as Unsaved | undefined;
 	}
 
 	async countUnsaved(): Promise<Unsaved | undefined> {

@@ -190,7 +190,7 @@ export class ThreadSession implements CellOwner {
 			return { states: evacuation.lost, reason: evacuation.reason };
 		}
 		this.#background.warnIfCutOff();
-		this.tickPause.dropHeld();
+		if (mode === "finished") this.tickPause.dropHeld();
 		const cells = [...this.#cells];
 		const isStopped = (cell: ActorCell): boolean =>
 			mode !== "short" || (cell.isIdle && !(this.#evacuation !== undefined && mayHaveStates(cell)));

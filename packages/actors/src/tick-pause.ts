@@ -1,6 +1,9 @@
 /** Holds the ticks of the keyed actors of one thread while a finished program checks whether only they keep it running (`idle-rounds.ts`). */
 import type { Clock, Timer } from "@skein/kernel";
 
+/** The turns of the ticks that were held. A stop does not reject them, because they might have run before it without the pause. */
+export const delayedTicks: WeakSet<object> = new WeakSet();
+
 export class TickPause {
 	readonly #clock: Clock;
 	/** For each actor, its ticks that are due. */
@@ -27,7 +30,7 @@ export class TickPause {
 		for (const tick of ticks) tick();
 	}
 
-	/** Called when the program ends. The ticks would send to actors that are stopping. */
+	/** Called when the program ends by itself. The ticks would send to actors that are stopping. */
 	dropHeld(): void {
 		this.#held.clear();
 	}
