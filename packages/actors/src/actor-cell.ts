@@ -16,7 +16,7 @@ import { afterMicrotasks, createSharedController, isThenable, type SkeinError } 
 import type { ActorClass } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 import { type ActorEnd, type CallChain, deadlockOf, hasLink } from "./actor-call.js";
-import { mayEnterMailbox } from "./callbacks.js";
+import { mayEnterMailbox, stoppedBy } from "./callbacks.js";
 import { calledByOwnDisposer, endedDuringCall, mailboxFull } from "./cell-errors.js";
 import { ConcurrentTasks, hasRunningTells, Mailbox, type Message, startQueued } from "./cell-messages.js";
 import { awaitNextActivation, dispose } from "./dispose-actor.js";
@@ -190,7 +190,9 @@ export class ActorCell {
 	 */
 	stop(drain: boolean, task: RunningTask, beforeDispose?: () => Promise<void>): Promise<void> {
 		this.stay.tickPause?.release(this);
-		if (!drain) this.#mailbox?.refuse(({ turn }) => this.#refusal(undefined, turn), delayedTicks);
+		// After a message that stops its own actor, a tick could store the state that it has deleted.
+		const kept = stoppedBy.has(this) ? undefined : delayedTicks;
+		if (!drain) this.#mailbox?.refuse(({ turn }) => this.#refusal(undefined, turn), kept);
 		this.#stopping ??= this.outcome !== undefined ? Promise.resolve() : this.#stop(task.successor(), beforeDispose);
 		return this.#stopping;
 	}

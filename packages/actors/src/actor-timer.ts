@@ -4,8 +4,8 @@
  * T1  a tick is a message: it waits for the one that runs, and the next one is counted from its end.
  * T2  an error is printed where the actor lives, and the timer continues.
  * T3  the timer ends with the instance that started it.
- * T4  a finished program may delay the ticks of a keyed actor that has sent messages (`idle-rounds.ts`). Single ones too,
- *     because each may start the next.
+ * T4  a finished program may delay the ticks of a keyed actor (`idle-rounds.ts`). Messages then overtake them, so it delays only
+ *     those of a series that has sent something: never a debounce or a timeout that a message has started, nor a timer that only saves.
  */
 import { type Clock, errorMessage, type Timer } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
@@ -24,10 +24,30 @@ export interface TimerOptions {
 	readonly run: () => unknown;
 }
 
+/** The ticks of a timer that a message has started, and of all timers that follow from these ticks. */
+interface TickSeries {
+	hasSent: boolean;
+}
+
+class TickTurn extends ActorTurn {
+	readonly series: TickSeries;
+
+	constructor(cell: ActorCell, task: RunningTask, series: TickSeries) {
+		super(cell, task);
+		this.series = series;
+	}
+
+	override onCall(): void {
+		super.onCall();
+		this.series.hasSent = true;
+	}
+}
+
 /** A timer of an actor, created by `currentActor().every()` or `after()`. It ends with the actor's instance. */
 export class ActorTimer implements Disposable {
 	readonly #options: TimerOptions;
 	readonly #clock: Clock;
+	readonly #series: TickSeries;
 	#timer: Timer | undefined;
 	#isOver = false;
 	readonly #onEnd = (): void => this.cancel();
@@ -39,6 +59,8 @@ export class ActorTimer implements Disposable {
 	constructor(options: TimerOptions) {
 		this.#options = options;
 		this.#clock = options.task.clock;
+		const { heir } = options.task;
+		this.#series = heir instanceof TickTurn ? heir.series : { hasSent: false };
 		options.cell.timers += 1;
 		options.cell.signal.addEventListener("abort", this.#onEnd, { once: true });
 		if (options.cell.outcome === undefined) this.#wait();
@@ -66,7 +88,7 @@ export class ActorTimer implements Disposable {
 	#onDue(): void {
 		const { cell } = this.#options;
 		const { tickPause } = cell.stay;
-		if (tickPause?.isOn === true && cell.lastCall > 0 && identityOf(cell.id) !== undefined)
+		if (tickPause?.isOn === true && this.#series.hasSent && identityOf(cell.id) !== undefined)
 			tickPause.hold(cell, () => void this.#tick(true));
 		else void this.#tick();
 	}
@@ -76,7 +98,7 @@ export class ActorTimer implements Disposable {
 		const { cell, repeats, run } = this.#options;
 		const task = this.#options.task.successor();
 		try {
-			const turn = new ActorTurn(cell, task);
+			const turn = new TickTurn(cell, task, this.#series);
 			if (wasHeld) delayedTicks.add(turn);
 			turn.limit = classLimits(cell.of).timeout;
 			await task.enter(() => cell.send(turn, () => (this.#isOver ? undefined : run()), []));

@@ -1,7 +1,7 @@
 /** Holds the ticks of the keyed actors of one thread while a finished program checks whether only they keep it running (`idle-rounds.ts`). */
 import type { Clock, Timer } from "@skein/kernel";
 
-/** The turns of the ticks that were held. A stop does not reject them, because they might have run before it without the pause. */
+/** The turns of the ticks that were held. A stop by other code does not reject them, because they might have run before it without the pause. */
 export const delayedTicks: WeakSet<object> = new WeakSet();
 
 export class TickPause {

@@ -4,6 +4,7 @@ import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
 import { ActorCell, ActorTurn } from "../src/actor-cell.js";
 import { ActorTimer } from "../src/actor-timer.js";
+import { stoppedBy } from "../src/callbacks.js";
 import { awaitMessages } from "../src/last-messages.js";
 import { ThreadSession } from "../src/thread-session.js";
 
@@ -22,42 +23,74 @@ vi.mock("../src/dispose-actor.js", () => ({ dispose: () => new Promise(() => und
 
 const [KEYED, SPAWNED] = ["Cart\nann", "a/1"];
 
-/** Starts a timer of 20 ms in a session that is paused for 100 ms. */
-function startPaused(id: string, repeats = true, hasSent = true) {
+interface Setup {
+	readonly id?: string;
+	/** `loop`: each tick starts the next. `debounce`: a message starts each, and both send. */
+	readonly kind?: "every" | "loop" | "debounce";
+	/** How many of the ticks send something, from the first. */
+	readonly sends?: number;
+}
+
+/** Starts a timer of 20 ms, and pauses its session for 100 ms after its second tick. `ticks` has the times of the later ones, from then on. */
+async function startPaused({ id = KEYED, kind = "every", sends = Infinity }: Setup = {}) {
 	const clock = createVirtualClock();
-	const start = clock.now();
+	const pausedAt = clock.now() + 40;
 	const ticks: number[] = [];
-	const successor = () => ({ enter: (run: () => unknown) => run() });
-	const task = { clock, node: "a", successor } as unknown as RunningTask;
+	let current: RunningTask;
+	const successor = (): RunningTask => {
+		const enter = (run: () => unknown): unknown => {
+			current = own;
+			return run();
+		};
+		const own = { clock, node: "a", successor, enter } as unknown as RunningTask;
+		return own;
+	};
+	const task = successor();
 	const stay = new ThreadSession("a", 0, task);
 	const cell = new ActorCell({ id, name: "Cart", node: "a", generation: 1, of: class {}, stay });
 	stay.add(cell);
-	if (hasSent) new ActorTurn(cell, task).onCall();
-	const timer = new ActorTimer({ cell, task, delay: 20, repeats, run: () => void ticks.push(clock.now() - start) });
+	const start = (by: RunningTask) => new ActorTimer({ cell, task: by, delay: 20, repeats: kind === "every", run });
+	const startByMessage = (): ActorTimer => {
+		const message = new ActorTurn(cell, successor());
+		message.onCall();
+		return start(message.task);
+	};
+	let count = 0;
+	function run(): void {
+		if (clock.now() > pausedAt) ticks.push(clock.now() - pausedAt);
+		if (kind === "loop") start(current);
+		if (count++ < sends) current.heir!.onCall!();
+		if (kind === "debounce") startByMessage();
+	}
+	const timer = startByMessage();
+	await clock.advance(40);
 	stay.tickPause.start(100);
 	return { clock, ticks, stay, timer, cell, task };
 }
 
-it.each([
-	["delays the periodic timer of a keyed actor until it expires", KEYED, true, true, 100],
-	["does not delay an actor that has sent nothing", KEYED, true, false, 20],
-	["delays a single timer of a keyed actor, too", KEYED, false, true, 100],
-	["does not delay the periodic timer of a spawned actor", SPAWNED, true, true, 20],
-])("a pause %s", async (_, id, repeats, hasSent, first) => {
-	const { clock, ticks } = startPaused(id, repeats, hasSent);
+it.each<[string, Setup, number]>([
+	["delays the periodic timer of a keyed actor until it expires", {}, 100],
+	["delays a timer whose ticks send only now and then", { sends: 1 }, 100],
+	["delays a loop of single timers", { kind: "loop" }, 100],
+	["does not delay a timer whose ticks have sent nothing, although its actor has", { sends: 0 }, 20],
+	["does not delay a loop that has sent nothing", { kind: "loop", sends: 0 }, 20],
+	["does not delay a single timer that a message has started", { kind: "debounce" }, 20],
+	["does not delay the periodic timer of a spawned actor", { id: SPAWNED }, 20],
+])("a pause %s", async (_, setup, first) => {
+	const { clock, ticks } = await startPaused(setup);
 	await clock.advance(110);
 	expect(ticks[0]).toBe(first);
 });
 
 it("a held tick runs at once when the ticks resume", async () => {
-	const { clock, ticks, stay } = startPaused(KEYED);
+	const { clock, ticks, stay } = await startPaused();
 	await clock.advance(45);
 	stay.tickPause.end();
 	expect([ticks, stay.tickPause.isOn]).toEqual([[45], false]);
 });
 
 it("a held tick runs before its actor stops, and the others stay paused", async () => {
-	const { clock, ticks, stay, cell, task } = startPaused(KEYED);
+	const { clock, ticks, stay, cell, task } = await startPaused();
 	await clock.advance(45);
 	void cell.stop(false, task);
 	expect([ticks, stay.tickPause.isOn]).toEqual([[45], true]);
@@ -67,7 +100,7 @@ it.each([
 	["during the pause", false],
 	["after the pause", true],
 ])("a stop %s rejects the queued calls, but not a tick that the pause has delayed", async (_, hasEnded) => {
-	const { clock, ticks, stay, cell, task } = startPaused(KEYED);
+	const { clock, ticks, stay, cell, task } = await startPaused();
 	await clock.advance(45);
 	const running = Promise.withResolvers<void>();
 	cell.send(new ActorTurn(cell, task), () => running.promise, []);
@@ -81,22 +114,35 @@ it.each([
 	expect(ticks).toEqual([45]);
 });
 
+it("an actor that stops itself runs no held tick afterwards, which could store the state that it has deleted", async () => {
+	const { clock, ticks, cell, task } = await startPaused();
+	await clock.advance(45);
+	const running = Promise.withResolvers<void>();
+	const closing = new ActorTurn(cell, task);
+	cell.send(closing, () => running.promise, []);
+	stoppedBy.set(cell, closing.number);
+	void cell.stop(false, task);
+	running.resolve();
+	await clock.advance(200);
+	expect(ticks).toEqual([]);
+});
+
 it("a shutdown ends the pause while all actors still take messages", async () => {
-	const { clock, ticks, stay, task } = startPaused(KEYED);
+	const { clock, ticks, stay, task } = await startPaused();
 	await clock.advance(45);
 	await awaitMessages(stay, task);
 	expect([ticks, stay.tickPause.isOn]).toEqual([[45], false]);
 });
 
 it.each([undefined, "short"] as const)("a held tick runs when a shutdown stops its actor, in mode %s", async (mode) => {
-	const { clock, ticks, stay, task } = startPaused(KEYED);
+	const { clock, ticks, stay, task } = await startPaused();
 	await clock.advance(45);
 	void stay.leave(task, mode);
 	expect(ticks).toEqual([45]);
 });
 
 it("a timer that is cancelled during a pause never ticks", async () => {
-	const { clock, ticks, timer } = startPaused(KEYED);
+	const { clock, ticks, timer } = await startPaused();
 	await clock.advance(45);
 	timer.cancel();
 	await clock.advance(200);
@@ -104,7 +150,7 @@ it("a timer that is cancelled during a pause never ticks", async () => {
 });
 
 it("a held tick does not run when the program ends, because its receivers stop", async () => {
-	const { clock, ticks, stay, task } = startPaused(KEYED);
+	const { clock, ticks, stay, task } = await startPaused();
 	await clock.advance(45);
 	void stay.leave(task, "finished");
 	await clock.advance(200);

@@ -59,7 +59,8 @@ if (steps !== undefined) {
 `;
 
 async function run(program: string, threads: number, ...args: string[]): Promise<unknown> {
-	using project = userProject({ "app.js": program }, threads);
+	const config = JSON.stringify({ actors: { store: "memory:" } });
+	using project = userProject({ "app.js": program, "skein.config.json": config }, threads);
 	const { code, stdout, stderr } = await project.node("--import", "skein/register", "app.js", ...args);
 	return { code, stdout, stderr };
 }
@@ -82,30 +83,20 @@ it.each(SENDERS)("a chain of tells is finished while a keyed actor's %s sends by
 	expect(await run(PROGRAM, 2, timer, route, "100")).toEqual({ code: 0, stdout: "saved\n", stderr: "" });
 });
 
-const PIPELINE = `
+/** Two stages in other threads than the keyed `Log` take turns, until they find its flag set or have run 300 times. */
+const pipeline = (log: string): string => `
 import { threadId } from "node:worker_threads";
-import { actor, actorOf, currentActor, spawnActor, tell } from "skein";
+import { actor, actorOf, actorState, currentActor, spawnActor, tell } from "skein";
 
-export class Log {
-	thread() { return threadId; }
-	add() { Atomics.add(this.unflushed, 0, 1); }
-	async start(unflushed, stage) {
-		this.unflushed = unflushed;
-		// Only the ticks of an actor that has sent something pause.
-		await stage.thread();
-		currentActor().every(5, () => Atomics.store(unflushed, 0, 0));
-	}
-	[Symbol.dispose]() { console.log("unflushed:", Atomics.load(this.unflushed, 0)); }
-}
+${log}
 actor(Log);
 
 export class Stage {
 	thread() { return threadId; }
-	/** The first stage during which the ticks pause is the last one. */
-	async run(left, unflushed, log, next) {
+	async run(left, flag, log, next) {
 		await log.add();
 		Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
-		if (left > 1 && Atomics.load(unflushed, 0) === 0) tell(next).run(left - 1, unflushed, log, currentActor().ref);
+		if (left > 1 && Atomics.load(flag, 0) === 0) tell(next).run(left - 1, flag, log, currentActor().ref);
 	}
 }
 actor(Stage);
@@ -117,11 +108,53 @@ while (byThread.size < 3) {
 	byThread.getOrInsert(await stage.thread(), stage);
 }
 const [, first, second] = byThread.values();
-const unflushed = new Int32Array(new SharedArrayBuffer(4));
-await log.start(unflushed, first);
-tell(first).run(100, unflushed, log, second);
+const flag = new Int32Array(new SharedArrayBuffer(4));
+await log.start(flag, first);
+tell(first).run(300, flag, log, second);
 `;
 
+/** The first stage during which the ticks pause is the last one. */
+const FLUSHING_LOG = `export class Log {
+	thread() { return threadId; }
+	add() { Atomics.add(this.unflushed, 0, 1); }
+	start(unflushed, stage) {
+		this.unflushed = unflushed;
+		let hasSent = false;
+		currentActor().every(5, () => {
+			Atomics.store(unflushed, 0, 0);
+			// Only a timer that has sent something pauses.
+			if (!hasSent) tell(stage).thread();
+			hasSent = true;
+		});
+	}
+	[Symbol.dispose]() { console.log("unflushed:", Atomics.load(this.unflushed, 0)); }
+}`;
+
 it("a tick that is held during the last stage of a pipeline runs before the program ends", async () => {
-	expect(await run(PIPELINE, 3)).toEqual({ code: 0, stdout: "unflushed: 0\n", stderr: "" });
+	expect(await run(pipeline(FLUSHING_LOG), 3)).toEqual({ code: 0, stdout: "unflushed: 0\n", stderr: "" });
+});
+
+/** The stages end once the debounce and two saves have run while the timer that sends has not. */
+const SAVING_LOG = `export class Log {
+	saves = actorState(0);
+	ticks = 0;
+	thread() { return threadId; }
+	start(isDone, stage) {
+		this.isDone = isDone;
+		currentActor().every(1, () => {
+			if (this.ticks++ === 0) tell(stage).thread();
+		});
+		currentActor().every(5, () => this.saves.update((count) => count + 1));
+	}
+	add() {
+		const [ticks, saves] = [this.ticks, this.saves.value];
+		currentActor().after(60, () => {
+			if (this.ticks === ticks && this.saves.value >= saves + 2) Atomics.store(this.isDone, 0, 1);
+		});
+	}
+	[Symbol.dispose]() { console.log("ran during a pause:", Atomics.load(this.isDone, 0) === 1); }
+}`;
+
+it("a debounce and a timer that only saves run during a pause", async () => {
+	expect(await run(pipeline(SAVING_LOG), 3)).toEqual({ code: 0, stdout: "ran during a pause: true\n", stderr: "" });
 });
