@@ -297,6 +297,27 @@ describe("many peers that connect at once", () => {
 		expect(here.clock.pending).toBe(0);
 	});
 
+	it.each([
+		["is blocked once", 1, 2_000],
+		["is slow at each turn", 49, 90],
+	])("all get their handshakes although the thread %s", async (_, stalls, duration) => {
+		const here = createNode("here");
+		const streams = await accept(here, 50);
+		for (let turn = 0; turn < stalls; turn += 1) here.clock.stall(duration);
+		here.clock.advance(100);
+		expect(here.refusals).toEqual([]);
+		expect(await begun(streams)).toHaveLength(50);
+	});
+
+	it("and arrive after a block are skipped for no longer than others", async () => {
+		const here = createNode("here", { limits: { handshakesPerSecond: 5 } });
+		await accept(here, 2);
+		here.clock.stall(2_000);
+		const streams = await accept(here, 9);
+		here.clock.advance(1_000);
+		expect(destroyed(streams)).toEqual([true, true, true, true, false, false, false, false, false]);
+	});
+
 	it("and wait are notified when the listener closes, and are gone when they have left (W37)", async () => {
 		const here = createNode("here", { limits: { handshakesPerSecond: 1 } });
 		const streams = await accept(here, 3);

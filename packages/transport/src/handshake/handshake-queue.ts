@@ -8,13 +8,15 @@
  * R3  no more than the limit are in progress, and the oldest is dropped for a new one. No more than the limit wait, and
  *     further peers are turned away.
  * R4  nobody waits longer than MAX_WAIT_MS behind peers that arrived later. It is then refused, and a node soon tries
- *     again.
+ *     again. Time in which this thread is blocked does not count, because nobody is served then.
  */
 import type { Clock, LinkLimits, Timer } from "@skein/kernel";
 import type { Handshake } from "./handshake.js";
 
 /** In milliseconds (R4). Within this time, half a thousand nodes that arrive together get their handshakes. */
 const MAX_WAIT_MS = 1_000;
+/** If the timer for the next handshake is later than this, the rest counts as a block of the thread. */
+const MAX_TIMER_DELAY_MS = 10;
 
 interface Waiting {
 	readonly handshake: Handshake;
@@ -32,6 +34,8 @@ export class HandshakeQueue {
 	/** When the next handshake may begin. */
 	#due = Number.NEGATIVE_INFINITY;
 	#timer: Timer | undefined;
+	/** The milliseconds for which the thread was blocked while handshakes waited. */
+	#blocked = 0;
 
 	constructor(clock: Clock, { maxHandshakes, handshakesPerSecond }: LinkLimits) {
 		this.#clock = clock;
@@ -48,7 +52,7 @@ export class HandshakeQueue {
 			handshake.drop(`${this.#limit} handshakes are already pending`);
 			return;
 		}
-		this.#waiting.push({ handshake, since: this.#clock.now() });
+		this.#waiting.push({ handshake, since: this.#unblockedTime() });
 		if (this.#timer !== undefined) return;
 		if (this.#clock.now() >= this.#due) this.#beginNext();
 		else this.#later();
@@ -68,9 +72,14 @@ export class HandshakeQueue {
 		for (const handshake of [...this.#begun, ...waited]) handshake.cancel(reason);
 	}
 
+	#unblockedTime(): number {
+		return this.#clock.now() - this.#blocked;
+	}
+
 	#later(): void {
 		this.#timer = this.#clock.schedule(this.#due - this.#clock.now(), () => {
 			this.#timer = undefined;
+			this.#blocked += Math.max(0, this.#clock.now() - this.#due - MAX_TIMER_DELAY_MS);
 			this.#beginNext();
 			this.#dropPassedOver();
 			if (this.#waiting.length > 0) this.#later();
@@ -87,7 +96,7 @@ export class HandshakeQueue {
 	}
 
 	#dropPassedOver(): void {
-		const now = this.#clock.now();
+		const now = this.#unblockedTime();
 		for (let oldest = this.#waiting[0]; oldest !== undefined; oldest = this.#waiting[0]) {
 			if (now - oldest.since < MAX_WAIT_MS) return;
 			oldest.handshake.drop(`the handshake waited ${MAX_WAIT_MS} ms while others were served first`);
