@@ -16,7 +16,7 @@ import { afterMicrotasks, createSharedController, isThenable, type SkeinError } 
 import type { ActorClass } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 import { type ActorEnd, type CallChain, deadlockOf, hasLink } from "./actor-call.js";
-import { mayEnterMailbox, stoppedBy } from "./callbacks.js";
+import { mayEnterMailbox } from "./callbacks.js";
 import { calledByOwnDisposer, endedDuringCall, mailboxFull } from "./cell-errors.js";
 import { ConcurrentTasks, hasRunningTells, Mailbox, type Message, startQueued } from "./cell-messages.js";
 import { awaitNextActivation, dispose } from "./dispose-actor.js";
@@ -27,8 +27,8 @@ import { classLimits } from "./message-limits.js";
 import { type Replacement, replaceOrWarn } from "./overdue-message.js";
 import { fenceSender } from "./sender-fences.js";
 import { isExempted } from "./store-waits.js";
-import { delayedTicks, type TickPause } from "./tick-pause.js";
-import { type ActorMethod, type PendingActivation, Turn } from "./turn.js";
+import { type TickPause, ticksToKeep } from "./tick-pause.js";
+import { type ActorMethod, type PendingActivation, type TickSeries, Turn } from "./turn.js";
 
 export type { ActorMethod };
 
@@ -90,6 +90,8 @@ export class ActorCell {
 	lastMessage = 0;
 	/** @internal Its `lastMessage` when it last sent something. So an unreferenced timer does not change it with each call. */
 	lastCall = 0;
+	/** @internal Set if the last message that has started is a tick. */
+	series: TickSeries | undefined = undefined;
 	/** Only keyed actors have one. */
 	idle: IdleWatch | undefined = undefined;
 	/** When a keyed actor got its last message. `actors.maxActive` does not end it before this time. Undefined without that limit. */
@@ -190,9 +192,7 @@ export class ActorCell {
 	 */
 	stop(drain: boolean, task: RunningTask, beforeDispose?: () => Promise<void>): Promise<void> {
 		this.stay.tickPause?.release(this);
-		// After a message that stops its own actor, a tick could store the state that it has deleted.
-		const kept = stoppedBy.has(this) ? undefined : delayedTicks;
-		if (!drain) this.#mailbox?.refuse(({ turn }) => this.#refusal(undefined, turn), kept);
+		if (!drain) this.#mailbox?.refuse(({ turn }) => this.#refusal(undefined, turn), ticksToKeep(this));
 		this.#stopping ??= this.outcome !== undefined ? Promise.resolve() : this.#stop(task.successor(), beforeDispose);
 		return this.#stopping;
 	}

@@ -13,6 +13,7 @@ import { type ActorCell, ActorTurn } from "./actor-cell.js";
 import { identityOf } from "./identity/identity.js";
 import { classLimits } from "./message-limits.js";
 import { delayedTicks } from "./tick-pause.js";
+import type { TickSeries } from "./turn.js";
 
 export interface TimerOptions {
 	readonly cell: ActorCell;
@@ -22,25 +23,6 @@ export interface TimerOptions {
 	readonly delay: number;
 	readonly repeats: boolean;
 	readonly run: () => unknown;
-}
-
-/** The ticks of a timer that a message has started, and of all timers that follow from these ticks. */
-interface TickSeries {
-	hasSent: boolean;
-}
-
-class TickTurn extends ActorTurn {
-	readonly series: TickSeries;
-
-	constructor(cell: ActorCell, task: RunningTask, series: TickSeries) {
-		super(cell, task);
-		this.series = series;
-	}
-
-	override onCall(): void {
-		super.onCall();
-		this.series.hasSent = true;
-	}
 }
 
 /** A timer of an actor, created by `currentActor().every()` or `after()`. It ends with the actor's instance. */
@@ -59,8 +41,7 @@ export class ActorTimer implements Disposable {
 	constructor(options: TimerOptions) {
 		this.#options = options;
 		this.#clock = options.task.clock;
-		const { heir } = options.task;
-		this.#series = heir instanceof TickTurn ? heir.series : { hasSent: false };
+		this.#series = options.cell.series ?? { hasSent: false };
 		options.cell.timers += 1;
 		options.cell.signal.addEventListener("abort", this.#onEnd, { once: true });
 		if (options.cell.outcome === undefined) this.#wait();
@@ -95,13 +76,13 @@ export class ActorTimer implements Disposable {
 
 	async #tick(wasHeld = false): Promise<void> {
 		if (this.#isOver) return;
-		const { cell, repeats, run } = this.#options;
+		const { cell, repeats } = this.#options;
 		const task = this.#options.task.successor();
 		try {
-			const turn = new TickTurn(cell, task, this.#series);
+			const turn = new ActorTurn(cell, task);
 			if (wasHeld) delayedTicks.add(turn);
 			turn.limit = classLimits(cell.of).timeout;
-			await task.enter(() => cell.send(turn, () => (this.#isOver ? undefined : run()), []));
+			await task.enter(() => cell.send(turn, () => this.#run(), []));
 		} catch (error) {
 			const message = errorMessage(error);
 			// An actor that stops takes no messages.
@@ -109,5 +90,12 @@ export class ActorTimer implements Disposable {
 		}
 		if (!repeats) this.cancel();
 		else if (!this.#isOver) this.#wait();
+	}
+
+	#run(): unknown {
+		if (this.#isOver) return undefined;
+		const { cell, run } = this.#options;
+		cell.series = this.#series;
+		return run();
 	}
 }

@@ -1,8 +1,16 @@
 /** Holds the ticks of the keyed actors of one thread while a finished program checks whether only they keep it running (`idle-rounds.ts`). */
 import type { Clock, Timer } from "@skein/kernel";
+import { stoppedBy } from "./callbacks.js";
 
-/** The turns of the ticks that were held. A stop by other code does not reject them, because they might have run before it without the pause. */
+/** The turns of the ticks that were held. */
 export const delayedTicks: WeakSet<object> = new WeakSet();
+
+/**
+ * The turns that a stop does not reject, because they might have run before it without the pause. An actor that stops itself keeps none:
+ * a tick could store the state that it has just deleted.
+ */
+export const ticksToKeep = (actor: object): WeakSet<object> | undefined =>
+	stoppedBy.has(actor) ? undefined : delayedTicks;
 
 export class TickPause {
 	readonly #clock: Clock;

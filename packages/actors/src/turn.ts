@@ -18,6 +18,14 @@ export interface PendingActivation {
 	readonly fail?: (error: unknown) => void;
 }
 
+/**
+ * @internal The ticks of a timer that a message has started, and of all timers that follow from them. What an actor does between a tick
+ * and its next message counts as part of the tick, because the tick may have woken a loop.
+ */
+export interface TickSeries {
+	hasSent: boolean;
+}
+
 /** What a message needs from its actor. */
 interface TurnOwner<T> {
 	/** @internal */
@@ -33,6 +41,8 @@ interface TurnOwner<T> {
 	lastMessage: number;
 	/** @internal */
 	lastCall: number;
+	/** @internal */
+	series: TickSeries | undefined;
 	end(end: ActorEnd): void;
 	stopping(turn: T): void;
 }
@@ -73,6 +83,7 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 	/** @internal */
 	onCall(): void {
 		this.cell.lastCall = this.cell.lastMessage;
+		if (this.cell.series !== undefined) this.cell.series.hasSent = true;
 	}
 
 	/** @internal */
@@ -104,6 +115,7 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 
 	run(method: ActorMethod, args: unknown[]): unknown {
 		if (this.method !== undefined && !this.isOwn) this.cell.hasHandledMessage = true;
+		this.cell.series = undefined;
 		this.task.runTimer?.start();
 		return this.limit === 0 ? toPromise(method.apply(this.cell.instance, args)) : this.#runWithin(method, args);
 	}

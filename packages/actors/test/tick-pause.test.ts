@@ -36,30 +36,25 @@ async function startPaused({ id = KEYED, kind = "every", sends = Infinity }: Set
 	const clock = createVirtualClock();
 	const pausedAt = clock.now() + 40;
 	const ticks: number[] = [];
-	let current: RunningTask;
-	const successor = (): RunningTask => {
-		const enter = (run: () => unknown): unknown => {
-			current = own;
-			return run();
-		};
-		const own = { clock, node: "a", successor, enter } as unknown as RunningTask;
-		return own;
-	};
+	const successor = () =>
+		({ clock, node: "a", successor, enter: (run: () => unknown) => run() }) as unknown as RunningTask;
 	const task = successor();
 	const stay = new ThreadSession("a", 0, task);
 	const cell = new ActorCell({ id, name: "Cart", node: "a", generation: 1, of: class {}, stay });
 	stay.add(cell);
-	const start = (by: RunningTask) => new ActorTimer({ cell, task: by, delay: 20, repeats: kind === "every", run });
-	const startByMessage = (): ActorTimer => {
-		const message = new ActorTurn(cell, successor());
-		message.onCall();
-		return start(message.task);
-	};
+	const start = () => new ActorTimer({ cell, task, delay: 20, repeats: kind === "every", run });
+	// All sends have the context of one earlier message, like those of a loop that the ticks wake.
+	const sender = new ActorTurn(cell, successor());
+	const startByMessage = () =>
+		new ActorTurn(cell, successor()).run(() => {
+			sender.onCall();
+			return start();
+		}, []) as ActorTimer;
 	let count = 0;
 	function run(): void {
 		if (clock.now() > pausedAt) ticks.push(clock.now() - pausedAt);
-		if (kind === "loop") start(current);
-		if (count++ < sends) current.heir!.onCall!();
+		if (kind === "loop") start();
+		if (count++ < sends) sender.onCall();
 		if (kind === "debounce") startByMessage();
 	}
 	const timer = startByMessage();

@@ -5,7 +5,7 @@ import { userProject } from "../../support/user-project.js";
 const PROGRAM = `
 import { setTimeout as sleep } from "node:timers/promises";
 import { threadId } from "node:worker_threads";
-import { actor, actorOf, actorState, currentActor, distributed, spawnActor, spawnFn, tell } from "skein";
+import { actor, actorOf, actorState, currentActor, distributed, eventsOf, spawnActor, spawnFn, tell } from "skein";
 
 export const forward = distributed((relay, to) => tell(relay).relay(to));
 const ROUTES = {
@@ -26,6 +26,23 @@ export class Peer {
 			await ROUTES[route](relay, to);
 			this.loop(route, relay, to);
 		});
+	}
+	sleeper(route, relay, to) {
+		void (async () => {
+			for (;;) {
+				await new Promise((wake) => currentActor().after(2, wake));
+				await ROUTES[route](relay, to);
+			}
+		})();
+	}
+	async broadcaster(route, relay, to) {
+		await actorOf(Peer, "listener").listen(route, relay, to);
+		currentActor().every(2, () => currentActor().broadcast("tick"));
+	}
+	listen(route, relay, to) {
+		void (async () => {
+			for await (const _ of eventsOf(actorOf(Peer, "sender"))) ROUTES[route](relay, to);
+		})();
 	}
 	async pass(left, [next, ...others]) {
 		if (left === 0) return tell(actorOf(Result, "chain")).finish();
@@ -72,7 +89,7 @@ const SENDERS = [
 	["loop", "tell"],
 ] as const;
 
-it.each(SENDERS)(
+it.each([...SENDERS, ["sleeper", "tell"], ["broadcaster", "tell"]] as const)(
 	"a program ends although a keyed actor's fast %s reaches a spawned relay by a %s",
 	async (timer, route) => {
 		expect(await run(PROGRAM, 2, timer, route)).toEqual({ code: 0, stdout: "", stderr: "" });
