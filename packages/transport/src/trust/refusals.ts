@@ -35,7 +35,7 @@ export class Refusals {
 
 /** The hint for a node that does not encrypt, when a peer hangs up without a reason. */
 export const WANTS_TRUST =
-	"It may require the `secret` of its cluster, or certificates (`tls`), and this node has neither";
+	"It may require the `secret` of its cluster, or certificates (`tls`), and this node has neither. It may also be overloaded or stopping";
 
 /**
  * Makes a listener also print on the error output when a handshake failed because only one side encrypts, or because
