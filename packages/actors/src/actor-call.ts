@@ -71,9 +71,9 @@ export type ActorHead =
 	| readonly ["unsaved", session: string]
 	/** Asks whether those actors are idle, so that a program that has finished may stop them. The response is a boolean, or an `IdleMark`. */
 	| readonly ["rests", session: string, takesMark?: boolean]
-	/** Holds the ticks of the session's keyed actors for this many milliseconds, or until "resume". Threads of 0.3.0 ignore both. */
-	| readonly ["pause", session: string, duration: number]
-	| readonly ["resume", session: string]
+	/** Records when the thread is idle, for this many milliseconds or until "spans" asks for the result. Threads of 0.3.0 ignore both. */
+	| readonly ["record", session: string, duration: number]
+	| readonly ["spans", session: string]
 	/** Waits until the actors of the session have handled the messages that they have now. */
 	| readonly ["handled", session: string]
 	/** The node stops soon: the idle actors of the session save their changes, and stay. */
@@ -128,11 +128,8 @@ export interface IdleActor {
 	readonly lastUsed: number;
 }
 
-/**
- * `short`: nobody waits for actors that are busy · `moving`: those with saved states save them, because they continue elsewhere ·
- * `finished`: the program has ended by itself, so paused ticks are dropped. Threads of 0.3.0 treat it like no mode.
- */
-export type LeaveMode = "short" | "moving" | "finished";
+/** `short`: nobody waits for actors that are busy · `moving`: those with saved states save them, because they continue elsewhere. */
+export type LeaveMode = "short" | "moving";
 
 /** How many actors of a node save and dispose at the same time when it drains or stops. */
 export const MAX_CONCURRENT_MOVES = 1_000;

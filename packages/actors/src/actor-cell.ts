@@ -27,8 +27,7 @@ import { classLimits } from "./message-limits.js";
 import { type Replacement, replaceOrWarn } from "./overdue-message.js";
 import { fenceSender } from "./sender-fences.js";
 import { isExempted } from "./store-waits.js";
-import { type TickPause, ticksToKeep } from "./tick-pause.js";
-import { type ActorMethod, type PendingActivation, type TickSeries, Turn } from "./turn.js";
+import { type ActorMethod, type PendingActivation, Turn } from "./turn.js";
 
 export type { ActorMethod };
 
@@ -57,8 +56,6 @@ export interface CellOwner {
 	readonly key: number;
 	/** @internal See `HostedSession`. */
 	readonly queuedTells?: Int32Array | undefined;
-	/** @internal */
-	readonly tickPause?: TickPause;
 	/**
 	 * The actor calls this once, at its end.
 	 * @param end undefined if the instance never started
@@ -90,8 +87,6 @@ export class ActorCell {
 	lastMessage = 0;
 	/** @internal Its `lastMessage` when it last sent something. So an unreferenced timer does not change it with each call. */
 	lastCall = 0;
-	/** @internal Set if the last message that has started is a tick. */
-	series: TickSeries | undefined = undefined;
 	/** Only keyed actors have one. */
 	idle: IdleWatch | undefined = undefined;
 	/** When a keyed actor got its last message. `actors.maxActive` does not end it before this time. Undefined without that limit. */
@@ -191,8 +186,7 @@ export class ActorCell {
 	 * @param beforeDispose runs after the last message, and must not reject
 	 */
 	stop(drain: boolean, task: RunningTask, beforeDispose?: () => Promise<void>): Promise<void> {
-		this.stay.tickPause?.release(this);
-		if (!drain) this.#mailbox?.refuse(({ turn }) => this.#refusal(undefined, turn), ticksToKeep(this));
+		if (!drain) this.#mailbox?.refuse(({ turn }) => this.#refusal(undefined, turn));
 		this.#stopping ??= this.outcome !== undefined ? Promise.resolve() : this.#stop(task.successor(), beforeDispose);
 		return this.#stopping;
 	}

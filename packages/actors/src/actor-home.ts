@@ -256,7 +256,7 @@ export class ActorHome implements ProgramActors {
 	}
 
 	async findActivity(): Promise<Activity> {
-		if (this.#spawnedCount === 0) return this.#instances.owesTicks ? this.#instances.findActivity() : "idle";
+		if (this.#spawnedCount === 0) return "idle";
 		// Other nodes may call them. Or the program waits for a signal, which does not keep it running by itself.
 		if (this.runtime.address !== "" || waitsForSignal()) return "busy";
 		const isInTransition = [...this.#actors.values()].some(({ isSpawned, phase }) => isSpawned && phase !== "running");

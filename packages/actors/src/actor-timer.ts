@@ -4,16 +4,11 @@
  * T1  a tick is a message: it waits for the one that runs, and the next one is counted from its end.
  * T2  an error is printed where the actor lives, and the timer continues.
  * T3  the timer ends with the instance that started it.
- * T4  a finished program may delay the ticks of a keyed actor (`idle-rounds.ts`). Messages then overtake them, so it delays only
- *     those of a series that has sent something: never a debounce or a timeout that a message has started, nor a timer that only saves.
  */
 import { type Clock, errorMessage, type Timer } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import { type ActorCell, ActorTurn } from "./actor-cell.js";
-import { identityOf } from "./identity/identity.js";
 import { classLimits } from "./message-limits.js";
-import { delayedTicks } from "./tick-pause.js";
-import type { TickSeries } from "./turn.js";
 
 export interface TimerOptions {
 	readonly cell: ActorCell;
@@ -29,7 +24,6 @@ export interface TimerOptions {
 export class ActorTimer implements Disposable {
 	readonly #options: TimerOptions;
 	readonly #clock: Clock;
-	readonly #series: TickSeries;
 	#timer: Timer | undefined;
 	#isOver = false;
 	readonly #onEnd = (): void => this.cancel();
@@ -41,7 +35,6 @@ export class ActorTimer implements Disposable {
 	constructor(options: TimerOptions) {
 		this.#options = options;
 		this.#clock = options.task.clock;
-		this.#series = options.cell.series ?? { hasSent: false };
 		options.cell.timers += 1;
 		options.cell.signal.addEventListener("abort", this.#onEnd, { once: true });
 		if (options.cell.outcome === undefined) this.#wait();
@@ -63,26 +56,16 @@ export class ActorTimer implements Disposable {
 	}
 
 	#wait(): void {
-		this.#timer = this.#clock.schedule(this.#options.delay, () => this.#onDue());
+		this.#timer = this.#clock.schedule(this.#options.delay, () => void this.#tick());
 	}
 
-	#onDue(): void {
-		const { cell } = this.#options;
-		const { tickPause } = cell.stay;
-		if (tickPause?.isOn === true && this.#series.hasSent && identityOf(cell.id) !== undefined)
-			tickPause.hold(cell, () => void this.#tick(true));
-		else void this.#tick();
-	}
-
-	async #tick(wasHeld = false): Promise<void> {
-		if (this.#isOver) return;
-		const { cell, repeats } = this.#options;
+	async #tick(): Promise<void> {
+		const { cell, repeats, run } = this.#options;
 		const task = this.#options.task.successor();
 		try {
 			const turn = new ActorTurn(cell, task);
-			if (wasHeld) delayedTicks.add(turn);
 			turn.limit = classLimits(cell.of).timeout;
-			await task.enter(() => cell.send(turn, () => this.#run(), []));
+			await task.enter(() => cell.send(turn, () => (this.#isOver ? undefined : run()), []));
 		} catch (error) {
 			const message = errorMessage(error);
 			// An actor that stops takes no messages.
@@ -90,12 +73,5 @@ export class ActorTimer implements Disposable {
 		}
 		if (!repeats) this.cancel();
 		else if (!this.#isOver) this.#wait();
-	}
-
-	#run(): unknown {
-		if (this.#isOver) return undefined;
-		const { cell, run } = this.#options;
-		cell.series = this.#series;
-		return run();
 	}
 }

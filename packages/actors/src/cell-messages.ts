@@ -57,14 +57,10 @@ export class Mailbox<M extends Message<{ readonly isTell: boolean }>> {
 
 	/** Removes the messages that have waited only for the instance, and returns them in order. */
 	takeConcurrent(): QueuedMessage<M>[] {
-		return this.#takeAll(({ isConcurrent }) => isConcurrent === true);
-	}
-
-	#takeAll(isTaken: (message: M) => boolean): QueuedMessage<M>[] {
 		const taken: QueuedMessage<M>[] = [];
 		for (let left = this.size; left > 0; left -= 1) {
 			const next = this.#messages.shift()!;
-			if (isTaken(next.message)) {
+			if (next.message.isConcurrent === true) {
 				this.#count(next.message, -1);
 				taken.push(next);
 			} else this.#messages.push(next);
@@ -82,9 +78,11 @@ export class Mailbox<M extends Message<{ readonly isTell: boolean }>> {
 		for (const resolve of this.#onEmpty.splice(0)) resolve();
 	}
 
-	/** @param kept the turns of the messages that stay */
-	refuse(why: (message: M) => unknown, kept?: WeakSet<object>): void {
-		for (const { message, reject } of this.#takeAll(({ turn }) => kept?.has(turn) !== true)) reject(why(message));
+	refuse(why: (message: M) => unknown): void {
+		for (let next = this.#messages.shift(); next !== undefined; next = this.#messages.shift()) {
+			this.#count(next.message, -1);
+			next.reject(why(next.message));
+		}
 	}
 
 	#count({ turn, isExempt }: M, change: 1 | -1): void {

@@ -40,7 +40,7 @@ const NO_ARGUMENTS = [] as const;
 export class HomeInstances {
 	readonly moves: PlannedMoves = new PlannedMoves();
 	readonly placements: SpawnPlacements;
-	readonly #idleRounds = new IdleRounds();
+	readonly #idleRounds = new IdleRounds(() => this.#options.runtime.insight?.areThreadsIdle() === true);
 	readonly #options: HomeInstancesOptions;
 	readonly #sessions = new Map<string, Session>();
 	readonly #threads: ThreadChoice;
@@ -160,10 +160,6 @@ export class HomeInstances {
 	/** Whether the threads have something to do for actors that `spawnActor` created. */
 	findActivity(): Promise<Activity> {
 		return this.#idleRounds.ask([...this.#sessions.values()]);
-	}
-
-	get owesTicks(): boolean {
-		return this.#idleRounds.owesTicks;
 	}
 
 	findSession(id: string): Session | undefined {

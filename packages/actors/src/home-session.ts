@@ -6,8 +6,9 @@ import type { Clock } from "@skein/kernel";
 import type { AnyFunction, RegisteredFunction } from "@skein/registry";
 import type { Placer } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
-import type { ActorEntry, ActorExit, IdleMark, SentExit, Unsaved } from "./actor-call.js";
+import type { ActorEntry, ActorExit, ActorHead, IdleMark, SentExit, Unsaved } from "./actor-call.js";
 import { endThread, hostActors } from "./host-actor.js";
+import type { TimeSpan } from "./idle-spans.js";
 import { MakeBatches } from "./make-batches.js";
 
 /** At this interval, a thread that has not responded to a kill is checked. */
@@ -81,24 +82,31 @@ export class HomeSession<A> {
 		return this.#batches.get(entry)!;
 	}
 
+	get isLocal(): boolean {
+		return this.node === this.#options.home;
+	}
+
 	/** Threads older than 0.3.0 do not know this request. Their actors may be busy. */
 	async findIdleMark(): Promise<IdleMark> {
-		const entry = this.#options.entry.fn as ActorEntry;
-		const response = await this.#calls.spawnFn(entry, ["rests", this.id, true]).outcome();
-		return response.status === "ok" && ((response.value as IdleMark | undefined) ?? false);
+		return (await this.#poll<IdleMark>(["rests", this.id, true])) ?? false;
 	}
 
-	/** If this or `resumeTicks` fails, the thread has ended, and the session reports that. */
-	async pauseTicks(duration: number): Promise<void> {
-		await this.#calls.spawnFn(this.#options.entry.fn as ActorEntry, ["pause", this.id, duration]).outcome();
+	recordIdleSpans(duration: number): Promise<number | undefined> {
+		return this.#poll(["record", this.id, duration]);
 	}
 
-	async resumeTicks(): Promise<void> {
-		await this.#calls.spawnFn(this.#options.entry.fn as ActorEntry, ["resume", this.id]).outcome();
+	async takeIdleSpans(): Promise<readonly TimeSpan[]> {
+		return (await this.#poll<readonly TimeSpan[]>(["spans", this.id])) ?? [];
+	}
+
+	/** Resolves with undefined if the request fails. The thread has then ended, and the session reports that. */
+	async #poll<T>(head: ActorHead): Promise<T | undefined> {
+		const response = await this.#calls.spawnFn(this.#options.entry.fn as ActorEntry, head).outcome();
+		return response.status === "ok" ? (response.value as T | undefined) : undefined;
 	}
 
 	async leave(): Promise<Unsaved | undefined> {
-		return (await this.ask(this.#options.entry.fn, ["leave", this.id, "finished"])) as Unsaved | undefined;
+		return (await this.ask(this.#options.entry.fn, ["leave", this.id])) as Unsaved | undefined;
 	}
 
 	async countUnsaved(): Promise<Unsaved | undefined> {

@@ -7,9 +7,8 @@ import { fieldsOf } from "./state/saved-fields.js";
 import { waitForStore } from "./store-waits.js";
 import type { ThreadSession } from "./thread-session.js";
 
-/** Resolves when the messages that run or wait now have ended. Paused ticks count as such messages. */
+/** Resolves when the messages that run or wait now have ended. */
 export async function awaitMessages(session: ThreadSession | undefined, task: RunningTask): Promise<void> {
-	session?.tickPause.end();
 	const busy = [...(session?.untilLeaving() ?? [])].filter(({ isOpen, messages }) => isOpen && messages > 0);
 	await Promise.allSettled(busy.map((cell) => sendOwn(cell, task, () => undefined)));
 }

@@ -81,7 +81,7 @@ export class ProgramEnd {
 			await this.#actors.endAll();
 			this.close();
 		} else if (activity === "unconfirmed") {
-			// No backoff, because the timers of keyed actors may be paused meanwhile.
+			// No backoff, because both rounds should fit between two ticks of a keyed actor.
 			await wait(realClock, 0);
 		} else {
 			await wait(realClock, this.#delay);

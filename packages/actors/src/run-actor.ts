@@ -114,10 +114,10 @@ function handleRequest(
 			return runSession(task, head);
 		case "rests":
 			return sessionsOf(task).get(head[1])?.findIdleMark(head[2]);
-		case "pause":
-			return sessionsOf(task).get(head[1])?.tickPause.start(head[2]);
-		case "resume":
-			return sessionsOf(task).get(head[1])?.tickPause.end();
+		case "record":
+			return sessionsOf(task).get(head[1])?.recordIdleSpans(head[2]);
+		case "spans":
+			return sessionsOf(task).get(head[1])?.takeIdleSpans();
 		case "handled":
 			return awaitMessages(sessionsOf(task).get(head[1]), task);
 		case "save":

@@ -25,9 +25,9 @@ import { Evacuation, hasUnsavedState, mayHaveStates } from "./identity/move-out.
 import { requireRevalidation } from "./identity/revalidation.js";
 import { findTellsLeft, reportSentTells } from "./identity/sent-tells.js";
 import { ARRIVAL_TIMEOUT_MS } from "./identity/tell-reports.js";
+import { IdleSpans, machineTime, type TimeSpan } from "./idle-spans.js";
 import { BatchedStarts } from "./make-batches.js";
 import { flushTells } from "./pending-tells.js";
-import { TickPause } from "./tick-pause.js";
 
 export class ThreadSession implements CellOwner {
 	readonly home: string;
@@ -40,8 +40,8 @@ export class ThreadSession implements CellOwner {
 	readonly #all: Map<string, ActorCell>;
 	readonly #cells = new Set<ActorCell>();
 	readonly #task: RunningTask;
-	readonly tickPause: TickPause;
 	readonly #background: BackgroundWork;
+	#idleSpans: IdleSpans | undefined;
 	#exits: SentExit[] = [];
 	#wake: () => void = () => undefined;
 	#isLeaving = false;
@@ -62,7 +62,6 @@ export class ThreadSession implements CellOwner {
 		this.#all = cellsOn(task);
 		this.#task = task;
 		this.#background = new BackgroundWork(task.clock);
-		this.tickPause = new TickPause(task.clock);
 	}
 
 	add(cell: ActorCell): void {
@@ -148,6 +147,21 @@ export class ThreadSession implements CellOwner {
 		return takesMark ? this.#lastCall : true;
 	}
 
+	/** The messages of keyed actors count here, because they may be links in a chain of spawned ones. */
+	recordIdleSpans(duration: number): number {
+		const hasWork = (cell: ActorCell): boolean =>
+			!cell.isIdle || (cell.timers > 0 && identityOf(cell.id) === undefined);
+		// A home knows whether the threads of its own node have tells in flight. They read the confirmations only later.
+		const withTells = this.home !== this.#task.node;
+		this.#idleSpans = new IdleSpans({ hasWork: () => this.#cells.values().some(hasWork), withTells }, duration);
+		return machineTime();
+	}
+
+	async takeIdleSpans(): Promise<readonly TimeSpan[]> {
+		const spans = this.#idleSpans?.stop() ?? [];
+		return (await this.findIdleMark(true)) === false ? [] : spans;
+	}
+
 	#noteCalls({ id, lastCall }: ActorCell): void {
 		if (identityOf(id) === undefined) this.#lastCall = Math.max(this.#lastCall, lastCall);
 	}
@@ -190,7 +204,6 @@ export class ThreadSession implements CellOwner {
 			return { states: evacuation.lost, reason: evacuation.reason };
 		}
 		this.#background.warnIfCutOff();
-		if (mode === "finished") this.tickPause.dropHeld();
 		const cells = [...this.#cells];
 		const isStopped = (cell: ActorCell): boolean =>
 			mode !== "short" || (cell.isIdle && !(this.#evacuation !== undefined && mayHaveStates(cell)));

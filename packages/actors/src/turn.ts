@@ -7,6 +7,18 @@ import { runWithin, toPromise } from "./message-limits.js";
 /** The number of messages that all actors of this thread have received. */
 let messages = 0;
 
+export interface TurnObserver {
+	/** Called when an actor of this thread receives or sends something. */
+	onActivity(isSpawnedSend: boolean): void;
+}
+
+/** Empty unless a program has finished. */
+export const turnObservers: Set<TurnObserver> = new Set();
+
+function notifyObservers(isSpawnedSend: boolean): void {
+	for (const observer of turnObservers) observer.onActivity(isSpawnedSend);
+}
+
 export type ActorMethod = (...args: unknown[]) => unknown;
 
 /** A keyed actor that is starting. */
@@ -16,14 +28,6 @@ export interface PendingActivation {
 	readonly isTrial?: true;
 	/** Makes its `onStart` fail. Undefined while the constructor runs. */
 	readonly fail?: (error: unknown) => void;
-}
-
-/**
- * @internal The ticks of a timer that a message has started, and of all timers that follow from them. What an actor does between a tick
- * and its next message counts as part of the tick, because the tick may have woken a loop.
- */
-export interface TickSeries {
-	hasSent: boolean;
 }
 
 /** What a message needs from its actor. */
@@ -41,8 +45,6 @@ interface TurnOwner<T> {
 	lastMessage: number;
 	/** @internal */
 	lastCall: number;
-	/** @internal */
-	series: TickSeries | undefined;
 	end(end: ActorEnd): void;
 	stopping(turn: T): void;
 }
@@ -73,6 +75,7 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 		this.number = messages;
 		cell.lastMessage = messages;
 		task.heir = this;
+		if (turnObservers.size > 0) notifyObservers(false);
 	}
 
 	/** @internal */
@@ -83,7 +86,7 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 	/** @internal */
 	onCall(): void {
 		this.cell.lastCall = this.cell.lastMessage;
-		if (this.cell.series !== undefined) this.cell.series.hasSent = true;
+		if (turnObservers.size > 0) notifyObservers(!this.isKeyed);
 	}
 
 	/** @internal */
@@ -115,7 +118,6 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 
 	run(method: ActorMethod, args: unknown[]): unknown {
 		if (this.method !== undefined && !this.isOwn) this.cell.hasHandledMessage = true;
-		this.cell.series = undefined;
 		this.task.runTimer?.start();
 		return this.limit === 0 ? toPromise(method.apply(this.cell.instance, args)) : this.#runWithin(method, args);
 	}

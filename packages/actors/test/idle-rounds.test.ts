@@ -1,78 +1,76 @@
-import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { type IdleMark, UNSETTLED } from "../src/actor-call.js";
-import { IdleRounds } from "../src/idle-rounds.js";
+import { type Activity, IdleRounds, type PolledSession } from "../src/idle-rounds.js";
+import type { TimeSpan } from "../src/idle-spans.js";
 
-const NO_TICKS = { pauseTicks: async () => undefined, resumeTicks: async () => undefined };
+/** The home's time is always 100, apart from what a test adds. */
+const ALWAYS_IDLE: PolledSession = {
+	isLocal: true,
+	findIdleMark: async () => 3,
+	recordIdleSpans: async () => 100,
+	takeIdleSpans: async () => [[0, 1_000]],
+};
 
-/** Each round takes 100 ms. Returns their results, and when the second of two threads was told to pause or resume its ticks. */
-async function askAll(marks: readonly IdleMark[]): Promise<string> {
-	const clock = createVirtualClock();
-	const rounds = new IdleRounds(clock);
-	const events: string[] = [];
-	const left = [...marks];
-	const sessions = [
-		{ findIdleMark: async () => 3, ...NO_TICKS },
-		{
-			findIdleMark: async () => left.shift()!,
-			pauseTicks: async () => void events.push("pause"),
-			resumeTicks: async () => void events.push("resume"),
-		},
-	];
-	while (left.length > 0) {
-		await clock.advance(100);
-		events.push(await rounds.ask(sessions));
-	}
-	return events.join(" ");
+interface Setup {
+	readonly hasMessageInFlight?: boolean;
+	readonly now?: () => number;
 }
 
-const PAUSE = "unconfirmed pause unconfirmed";
-/** Two rounds of a pause, after which the ticks run for as long. */
-const CATCH_UP = "unconfirmed resume busy busy";
-
-it.each<[string, IdleMark[], string]>([
-	["has been idle between two requests", [0, 0], "unconfirmed idle"],
-	["is of 0.3.0, and idle", [true, true], "unconfirmed idle"],
-	["is busy", [false, false], "busy busy"],
-	["has got work since it responded", [7, false], "unconfirmed busy"],
-	["has sent a message since it responded", [7, 8], PAUSE],
-	["has calls in flight", [UNSETTLED, UNSETTLED], PAUSE],
-	["still sends during the pause", [7, 8, 9, 10], `${PAUSE} unconfirmed resume busy`],
-	["gets work during the pause", [7, 8, false, false], `${PAUSE} resume busy busy`],
-	["sends nothing during the pause, and after it", [7, 8, 9, 9, 9, 9], `${PAUSE} ${CATCH_UP} unconfirmed idle`],
-])("whether a program is idle if one of its threads %s", async (_, marks, expected) => {
-	expect(await askAll(marks)).toBe(expected);
-});
-
-it("the ticks run ten times as long as they were paused before they pause again", async () => {
-	const sending = Array.from({ length: 10 }, (_, at) => 9 + at);
-	const running = "unconfirmed busy ".repeat(4);
-	expect(await askAll([7, 8, false, ...sending])).toBe(`${PAUSE} resume busy ${running}${PAUSE}`);
-});
-
-/** The marks of a thread that sends only while the ticks run, for this many pauses. */
-const relayed = (pauses: number): IdleMark[] => Array.from({ length: pauses }, () => [7, 8, 9, 9]).flat();
-
-it("a program ends during the fourth pause in a row that finds no work", async () => {
-	expect(await askAll(relayed(4))).toBe(`${`${PAUSE} ${CATCH_UP} `.repeat(3)}${PAUSE} unconfirmed idle`);
-});
-
-it("a pause that finds work starts that count again", async () => {
-	const work = [7, 8, false, ...Array.from({ length: 10 }, () => false)];
-	expect(await askAll([...relayed(3), ...work, ...relayed(3)])).not.toContain("idle");
-	expect(await askAll([...relayed(3), ...work, ...relayed(4)])).toMatch(/idle$/);
-});
-
-it("ticks are owed from the start of a pause until they have caught up", async () => {
-	const clock = createVirtualClock();
-	const rounds = new IdleRounds(clock);
-	const marks = relayed(1);
-	const session = { findIdleMark: async () => marks.shift()!, ...NO_TICKS };
-	const owed: boolean[] = [];
-	while (owed.length < 6) {
-		await clock.advance(100);
-		if (marks.length > 0) await rounds.ask([session]);
-		owed.push(rounds.owesTicks);
+/** Asks about this thread and an idle one until that has a result. Returns it, with the number of `beforeExit`s. */
+async function decide(thread: Partial<PolledSession>, setup: Setup = {}): Promise<[Activity, number]> {
+	const rounds = new IdleRounds(() => setup.hasMessageInFlight !== true, setup.now ?? (() => 100));
+	const sessions = [ALWAYS_IDLE, { ...ALWAYS_IDLE, ...thread }];
+	for (let count = 1; ; count += 1) {
+		const activity = await rounds.ask(sessions);
+		if (activity !== "unconfirmed") return [activity, count];
 	}
-	expect(owed).toEqual([false, true, true, true, true, false]);
+}
+
+/** A thread that responds with these marks, and then with the spans of each recording. */
+const responding = (marks: IdleMark[], ...recordings: TimeSpan[][]): Partial<PolledSession> => ({
+	findIdleMark: async () => marks.shift()!,
+	takeIdleSpans: async () => recordings.shift() ?? [],
 });
+
+const BEFORE: TimeSpan = [90, 99];
+const AROUND: TimeSpan = [99.5, 100.5];
+const AFTER: TimeSpan = [101, 110];
+
+it.each<[string, Partial<PolledSession>, [Activity, number]]>([
+	["has been idle between two requests", responding([0, 0]), ["idle", 2]],
+	["is of 0.3.0, and idle", responding([true, true]), ["idle", 2]],
+	["is busy", responding([false]), ["busy", 1]],
+	["has got work since it responded", responding([7, false]), ["busy", 12]],
+	["has calls in flight", responding([UNSETTLED, UNSETTLED]), ["busy", 12]],
+	["keeps sending, but was idle at a beforeExit", responding([7, 8], [BEFORE, AROUND]), ["idle", 3]],
+	["keeps sending, and was idle only before and after it", responding([7, 8], [BEFORE, AFTER]), ["busy", 12]],
+	["was idle at a later beforeExit", responding([7, 8], [BEFORE], [], [AROUND]), ["idle", 5]],
+	[
+		"is of 0.3.0, and has got work",
+		{ ...responding([true, false]), recordIdleSpans: async () => undefined },
+		["busy", 3],
+	],
+])("whether a program is idle if one of its threads %s", async (_, thread, expected) => {
+	expect(await decide(thread)).toEqual(expected);
+});
+
+it("a program is not idle while a message is in flight between idle threads", async () => {
+	expect(await decide(responding([7, 8], [AROUND]), { hasMessageInFlight: true })).toEqual(["busy", 12]);
+});
+
+it.each<[TimeSpan, Activity]>([
+	[[5_000, 5_010], "idle"],
+	[[5_001, 5_020], "busy"],
+	[[4_990, 5_009], "busy"],
+])(
+	"a thread of another machine must have been idle for as long as its clock is uncertain: %j is %s",
+	async (span, expected) => {
+		let time = 100;
+		const recordIdleSpans = async (): Promise<number> => {
+			time += 10;
+			return 5_000;
+		};
+		const thread = { ...responding([7, 8], [span]), isLocal: false, recordIdleSpans };
+		expect((await decide(thread, { now: () => time }))[0]).toBe(expected);
+	},
+);

@@ -26,7 +26,7 @@ export type { Delivery, DirectInbox } from "./thread/direct-inbox.js";
 export type { DirectRequest, DirectTasks } from "./thread/direct-tasks.js";
 export { forwardLogs } from "./thread/forward-logs.js";
 export { LocalValues, threadValues } from "./thread/local-values.js";
-export { findLoopActivity, watchLoop } from "./thread/loop-activity.js";
+export { findLoopActivity, type IdleCondition, watchLoop, whenLoopIsIdle } from "./thread/loop-activity.js";
 export { outliveErrors } from "./thread/outlive-errors.js";
 export { outliveOutput, printAtOnce } from "./thread/print-at-once.js";
 export { provideResultKeeper, type ResultKeeper } from "./thread/reply-writer.js";

@@ -89,6 +89,11 @@ export class RuntimeDiagnostics {
 		return Boolean(this.#engine.dispatcher.pending.size || this.#engine.direct?.open);
 	}
 
+	/** @internal See `CallHosts`. */
+	areThreadsIdle(): boolean {
+		return this.#engine.areThreadsIdle();
+	}
+
 	/** The maps of this program and of the tasks of its node. */
 	maps(): readonly ListedMap[] {
 		return this.#maps.list();

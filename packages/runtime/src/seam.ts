@@ -17,11 +17,13 @@ export {
 	despiteAbort,
 	findCurrentTask,
 	findLoopActivity,
+	type IdleCondition,
 	type OutputMemory,
 	provideOutputMemory,
 	provideResultKeeper,
 	type RunningTask,
 	type TaskOwner,
+	whenLoopIsIdle,
 } from "@skein/pool/thread";
 export { distributed } from "@skein/registry";
 export {

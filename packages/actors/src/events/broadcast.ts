@@ -39,8 +39,6 @@ export function broadcast(cell: ActorCell, task: RunningTask, event: unknown): v
 		if (identityOf(cell.id) === undefined) throw notKeyed();
 		outboxes.set(cell, new Outbox(cell, task.successor()));
 	}
-	// The outbox sends in a task of its own.
-	task.heir?.onCall?.();
 	outboxes.get(cell)!.add(bytes);
 }
 

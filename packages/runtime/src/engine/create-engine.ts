@@ -65,6 +65,8 @@ export interface Engine {
 	drain(grace?: number): Promise<void>;
 	/** @internal The number of tells of tasks and actors that have neither arrived nor failed. */
 	countUnconfirmedTells(): number;
+	/** @internal See `CallHosts`. */
+	areThreadsIdle(): boolean;
 	/** Resolves when services have released their idle resources. */
 	cleanUp(): Promise<void>;
 	/** Describes the data that services lose if the node stops now. */
@@ -176,6 +178,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		},
 		losses: async () => (await here.hosts?.services.losses()) ?? [],
 		countUnconfirmedTells: () => here.hosts?.countUnconfirmedTells() ?? 0,
+		areThreadsIdle: () => here.hosts?.areThreadsIdle() !== false,
 		async drain(grace = 0) {
 			const drained = here.node.drain();
 			const tasks = here.pool.calls() as readonly AdmittedCall[];

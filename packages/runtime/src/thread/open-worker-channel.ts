@@ -13,6 +13,7 @@ import {
 	threadValues,
 	watchLoop,
 } from "@skein/pool/thread";
+import { isTell } from "../call/is-tell.js";
 import { adoptBarFlag } from "../map/progress-flag.js";
 import { setThreadSpawner } from "../spawn.js";
 import { Spawner } from "../spawner.js";
@@ -41,6 +42,10 @@ export function openWorkerChannel(opening: ChannelOpening): number {
 	setThreadSpawner(spawner);
 	outliveErrors();
 	caller.pending.unref();
-	watchLoop(() => caller.pending.values().some(({ record }) => (record as TaskCall).holdsProgram));
+	const calls = () => caller.pending.values().map(({ record }) => record as TaskCall);
+	watchLoop({
+		holdsProgram: () => calls().some((call) => call.holdsProgram),
+		hasAny: (withTells) => calls().some(({ call }) => !call.plan.background && (withTells || !isTell(call))),
+	});
 	return threadId;
 }
