@@ -158,8 +158,10 @@ export class ThreadSession implements CellOwner {
 	}
 
 	async takeIdleSpans(): Promise<readonly TimeSpan[]> {
+		// The check waits for short work. The recording goes on meanwhile, to see whether that work ends in a send.
+		const mark = await this.findIdleMark(true);
 		const spans = this.#idleSpans?.stop() ?? [];
-		return (await this.findIdleMark(true)) === false ? [] : spans;
+		return mark === false ? [] : spans;
 	}
 
 	#noteCalls({ id, lastCall }: ActorCell): void {

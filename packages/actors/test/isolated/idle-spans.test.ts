@@ -74,6 +74,15 @@ it("a span does not count if a spawned actor sends without a message", async () 
 	expect(await at(4, take)).toEqual([[3, 4]]);
 });
 
+it("a span does not count if that send comes while the thread checks whether it is busy", async () => {
+	const { spawned, at, emptyLoop, receive, take } = record();
+	const start = receive(spawned);
+	at(1, emptyLoop);
+	const spans = at(2, take);
+	at(3, () => start.onCall());
+	expect(await spans).toEqual([]);
+});
+
 it("a timer of a spawned actor and a running message of a keyed one are work, but not a keyed actor's timer", async () => {
 	const { spawned, keyed, at, emptyLoop, receive, take } = record();
 	keyed.timers = 1;
