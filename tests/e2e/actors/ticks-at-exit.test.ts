@@ -106,3 +106,8 @@ it.each([...SENDERS, ...["sleeper", "interval", "debounce", "broadcaster"].map((
 it.each(SENDERS)("a chain of tells is finished while a keyed actor's %s sends by a %s", async (timer, route) => {
 	expect(await run(PROGRAM, 2, timer, route, "100")).toEqual({ code: 0, stdout: "saved\n", stderr: "" });
 });
+
+it("a program whose actors run in the main thread, as under a debugger, ends although ticks reach a spawned relay", async () => {
+	const program = `globalThis[Symbol.for("skein.ownThread")] = true;${PROGRAM}`;
+	expect(await run(program, 1, "tick", "tell")).toEqual({ code: 0, stdout: "", stderr: "" });
+});

@@ -84,7 +84,7 @@ export interface IdleCondition {
 /** Calls `onIdle` once, as soon as the loop is empty, no call is in flight, and there is no other work. Returns a function that cancels it. */
 export function whenLoopIsIdle({ hasWork, withTells }: IdleCondition, onIdle: () => void): () => void {
 	const { calls } = probe;
-	if (calls === undefined) return () => undefined;
+	if (calls === undefined) return whenProgramIsIdle(hasWork, onIdle);
 	const isIdle = (): boolean => !calls.hasAny(withTells) && !hasWork();
 	let cancel: () => void;
 	const poll = (): void => {
@@ -102,6 +102,18 @@ export function whenLoopIsIdle({ hasWork, withTells }: IdleCondition, onIdle: ()
 	if (platform.isBun || platform.isDeno) poll();
 	else listen();
 	return () => cancel();
+}
+
+/** For the main thread, which its calls keep alive. The listener runs before the one that ends the program. */
+function whenProgramIsIdle(hasWork: () => boolean, onIdle: () => void): () => void {
+	const cancel = (): void => void process.off("beforeExit", listener);
+	const listener = (): void => {
+		if (hasWork()) return;
+		cancel();
+		onIdle();
+	};
+	process.prependListener("beforeExit", listener);
+	return cancel;
 }
 
 function probeLoop(): Promise<LoopActivity> {
