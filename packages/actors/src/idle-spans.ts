@@ -3,7 +3,7 @@
  * It only observes, and changes neither the order of messages nor that of timers.
  *
  * S1  a span starts when the event loop is empty, no call is in flight, and no actor has work. It ends when an actor receives or sends.
- * S2  a span does not count if a send of a spawned actor ends it. Something has then woken that actor unnoticed, such as a topic's value.
+ * S2  when a spawned actor sends, the spans since its last message do not count. Something has woken it unnoticed, such as a topic's value.
  */
 import { realClock, type Timer } from "@skein/kernel";
 import { type IdleCondition, whenLoopIsIdle } from "@skein/runtime/seam";
@@ -16,7 +16,10 @@ export type TimeSpan = readonly [from: number, to: number];
 export const machineTime = (): number => Number(process.hrtime.bigint()) / 1e6;
 
 export class IdleSpans implements TurnObserver {
-	readonly #spans: TimeSpan[] = [];
+	/** Those that do not count are undefined. */
+	readonly #spans: (TimeSpan | undefined)[] = [];
+	/** For each actor, how many spans had ended before its last message (S2). */
+	readonly #spansBefore = new WeakMap<object, number>();
 	readonly #condition: IdleCondition;
 	readonly #deadline: Timer;
 	#idleSince: number | undefined;
@@ -30,11 +33,14 @@ export class IdleSpans implements TurnObserver {
 		turnObservers.add(this);
 	}
 
-	onActivity(isSpawnedSend: boolean): void {
-		if (this.#idleSince === undefined) return;
-		if (isSpawnedSend) this.#idleSince = undefined;
-		else this.#endSpan();
-		this.#stopWaiting = this.#awaitIdle();
+	onMessage(cell: object): void {
+		this.#onActivity();
+		this.#spansBefore.set(cell, this.#spans.length);
+	}
+
+	onSend(cell: object, isKeyed: boolean): void {
+		this.#onActivity();
+		if (!isKeyed) this.#spans.fill(undefined, this.#spansBefore.get(cell) ?? 0);
 	}
 
 	/** Idempotent. */
@@ -43,7 +49,13 @@ export class IdleSpans implements TurnObserver {
 		this.#deadline.cancel();
 		this.#stopWaiting();
 		this.#endSpan();
-		return this.#spans;
+		return this.#spans.filter((span) => span !== undefined);
+	}
+
+	#onActivity(): void {
+		if (this.#idleSince === undefined) return;
+		this.#endSpan();
+		this.#stopWaiting = this.#awaitIdle();
 	}
 
 	#awaitIdle(): () => void {

@@ -8,16 +8,14 @@ import { runWithin, toPromise } from "./message-limits.js";
 let messages = 0;
 
 export interface TurnObserver {
-	/** Called when an actor of this thread receives or sends something. */
-	onActivity(isSpawnedSend: boolean): void;
+	/** Called when an actor of this thread receives a message. */
+	onMessage(cell: object): void;
+	/** Called when an actor of this thread sends something. */
+	onSend(cell: object, isKeyed: boolean): void;
 }
 
 /** Empty unless a program has finished. */
 export const turnObservers: Set<TurnObserver> = new Set();
-
-function notifyObservers(isSpawnedSend: boolean): void {
-	for (const observer of turnObservers) observer.onActivity(isSpawnedSend);
-}
 
 export type ActorMethod = (...args: unknown[]) => unknown;
 
@@ -75,7 +73,7 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 		this.number = messages;
 		cell.lastMessage = messages;
 		task.heir = this;
-		if (turnObservers.size > 0) notifyObservers(false);
+		if (turnObservers.size > 0) for (const observer of turnObservers) observer.onMessage(cell);
 	}
 
 	/** @internal */
@@ -86,7 +84,7 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 	/** @internal */
 	onCall(): void {
 		this.cell.lastCall = this.cell.lastMessage;
-		if (turnObservers.size > 0) notifyObservers(!this.isKeyed);
+		if (turnObservers.size > 0) for (const observer of turnObservers) observer.onSend(this.cell, this.isKeyed);
 	}
 
 	/** @internal */

@@ -74,6 +74,16 @@ it("a span does not count if a spawned actor sends without a message", async () 
 	expect(await at(4, take)).toEqual([[3, 4]]);
 });
 
+it("a span does not count if another actor gets a message before that send", async () => {
+	const { spawned, keyed, at, emptyLoop, receive, take } = record();
+	at(1, emptyLoop);
+	const start = at(2, () => receive(spawned));
+	at(3, emptyLoop);
+	at(4, () => receive(keyed));
+	at(5, () => start.onCall());
+	expect(await at(6, take)).toEqual([[1, 2]]);
+});
+
 it("a span does not count if that send comes while the thread checks whether it is busy", async () => {
 	const { spawned, at, emptyLoop, receive, take } = record();
 	const start = receive(spawned);
